@@ -75,7 +75,7 @@ final class MeterSet {
         Set<Meter> before = new HashSet<>(registry.getMeters());
         TimeGauge gauge = register(name, description, seconds);
         if (before.contains(gauge)) {
-            throw new IllegalArgumentException("This registry already has the meter " + name + " with the tags "
+            throw new IllegalArgumentException("This registry already has the metric " + name + " with the tags "
                     + common.stream().toList()
                     + ". Close the other TransactionMetrics first, or give each of them its own"
                     + " tag, as in create(registry, Tags.of(\"processor\", name), Tags.empty())."

@@ -160,7 +160,7 @@ abstract class PaymentsContract {
             var response = post(URI.create("http://127.0.0.1:" + port + "/actuator/deadletters"), "{}");
 
             assertThat(response.statusCode()).isEqualTo(409);
-            assertThat(response.body()).contains("replayed only 1 of 2", "may have replayed the letter");
+            assertThat(response.body()).contains("replayed only 1 of 2", "may have replayed the dead letter");
             eventually()
                     .untilAsserted(() -> assertThat(committed("payments-replays"))
                             .extracting(ConsumerRecord::key)

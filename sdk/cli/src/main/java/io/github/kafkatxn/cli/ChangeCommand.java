@@ -14,7 +14,7 @@ abstract class ChangeCommand extends LetterCommand {
     @Option(
             names = "--all",
             order = 19,
-            description = "All letters of the group. Required if no other flag selects letters.")
+            description = "All dead letters of the group. Required if no other flag selects any.")
     private boolean all;
 
     @Option(names = "--execute", order = 30, description = "Make the change. Without it, the command only counts.")
@@ -45,7 +45,7 @@ abstract class ChangeCommand extends LetterCommand {
         require(!(execute && dryRun), "Give either --execute or --dry-run");
         require(
                 all == selection.isEmpty(),
-                "Select the letters either with --all, or with --id, --input-topic, --exception, --since, --before or --key");
+                "Select the dead letters either with --all, or with --id, --input-topic, --exception, --since, --before or --key");
     }
 
     @Override

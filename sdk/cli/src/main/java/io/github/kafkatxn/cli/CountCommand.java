@@ -5,7 +5,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "count", description = "Counts the letters by exception and by input topic.")
+@Command(name = "count", description = "Counts the dead letters by exception and by input topic.")
 final class CountCommand extends LetterCommand {
     @Mixin
     private Selection selection = new Selection();
@@ -26,7 +26,7 @@ final class CountCommand extends LetterCommand {
                     .put("byInputTopic", counts.byInputTopic());
             LetterJson.withFindings(result, counts.problems(), counts.hints()).print(terminal);
         } else {
-            terminal.line(Formats.count(counts.total(), "letter"));
+            terminal.line(Formats.count(counts.total(), "dead letter"));
             print(terminal, "EXCEPTION", counts.byException());
             print(terminal, "INPUT TOPIC", counts.byInputTopic());
         }

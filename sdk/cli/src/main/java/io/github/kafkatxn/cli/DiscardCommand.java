@@ -5,7 +5,7 @@ import io.github.kafkatxn.deadletter.DeadLetters.Handled;
 import io.github.kafkatxn.deadletter.LetterFilter;
 import picocli.CommandLine.Command;
 
-@Command(name = "discard", description = "Records that letters are never replayed. This cannot be undone.")
+@Command(name = "discard", description = "Records that dead letters are never replayed. This cannot be undone.")
 final class DiscardCommand extends ChangeCommand {
     @Override
     DeadLetters letters(Brokers brokers) {
@@ -19,6 +19,6 @@ final class DiscardCommand extends ChangeCommand {
 
     @Override
     String describe(long count, boolean done) {
-        return (done ? "Discarded " : "discard ") + Formats.count(count, "letter");
+        return (done ? "Discarded " : "discard ") + Formats.count(count, "dead letter");
     }
 }

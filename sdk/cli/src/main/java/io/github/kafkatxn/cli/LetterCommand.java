@@ -32,7 +32,7 @@ abstract class LetterCommand extends GroupCommand {
             names = "--former-group",
             paramLabel = "ID",
             order = 81,
-            description = "An id that the group has had before; its letters count too. Repeatable.")
+            description = "An id that the group has had before; its dead letters count too. Repeatable.")
     private List<String> formerGroups = new ArrayList<>();
 
     DeadLetters.Builder builder(Brokers brokers) {

@@ -8,14 +8,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-@Command(name = "list", description = "Lists the letters. With --json, each line is one whole letter.")
+@Command(name = "list", description = "Lists the dead letters. With --json, each line is one whole dead letter.")
 final class ListCommand extends LetterCommand {
     private static final int MESSAGE_WIDTH = 60;
 
     @Mixin
     private Selection selection = new Selection();
 
-    @Option(names = "--limit", paramLabel = "N", order = 30, description = "The most letters to list. Default: all.")
+    @Option(names = "--limit", paramLabel = "N", order = 30, description = "The most dead letters to list. Default: all.")
     private long limit = Long.MAX_VALUE;
 
     @Override

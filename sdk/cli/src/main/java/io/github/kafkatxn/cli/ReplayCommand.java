@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "replay",
-        description = "Sends letters to the processor again, each exactly once.",
+        description = "Sends dead letters to the processor again, each exactly once.",
         footer = {
             "",
             "A replay into a topic that the group does not read would never be processed. So the tool refuses such"
@@ -26,7 +26,7 @@ final class ReplayCommand extends ChangeCommand {
             names = "--replay-topic",
             paramLabel = "TOPIC",
             order = 10,
-            description = "Send the letters to the replay topic of the processor.")
+            description = "Send the dead letters to the replay topic of the processor.")
     private @Nullable String replayTopic;
 
     @Option(
@@ -82,7 +82,7 @@ final class ReplayCommand extends ChangeCommand {
 
     @Override
     String describe(long count, boolean done) {
-        return (done ? "Replayed " : "replay ") + Formats.count(count, "letter") + " to "
+        return (done ? "Replayed " : "replay ") + Formats.count(count, "dead letter") + " to "
                 + (toInputTopics ? "the input topics" : target());
     }
 

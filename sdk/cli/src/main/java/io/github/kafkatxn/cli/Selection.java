@@ -29,14 +29,14 @@ final class Selection {
             paramLabel = "ID",
             split = ",",
             order = 20,
-            description = "Only the letters with these ids.")
+            description = "Only the dead letters with these ids.")
     private @Nullable List<String> ids;
 
     @Option(
             names = "--input-topic",
             paramLabel = "TOPIC",
             order = 21,
-            description = "Only the letters of this input topic.")
+            description = "Only the dead letters of this input topic.")
     @Nullable
     String inputTopic;
 
@@ -44,8 +44,8 @@ final class Selection {
             names = "--exception",
             paramLabel = "CLASS",
             order = 22,
-            description = "Only the letters with this exception, by its simple or full name. A simple name selects"
-                    + " each class with that name. It is ambiguous if the selected letters have several such classes,"
+            description = "Only the dead letters with this exception, by its simple or full name. A simple name selects"
+                    + " each class with that name. It is ambiguous if the selected dead letters have several such classes,"
                     + " and replay and discard then refuse it, also in a dry run.")
     private @Nullable String exception;
 
@@ -55,7 +55,7 @@ final class Selection {
             converter = TypedTime.Converter.class,
             order = 23,
             description = {
-                "Only the letters written at this time or later. A time can be:",
+                "Only the dead letters written at this time or later. A time can be:",
                 "- 2030-01-31T12:00:00Z or \"2030-01-31 13:00 +0100\". The zone can also be UTC, GMT+1, CET or"
                         + " Europe/Paris.",
                 "- A date such as 2030-01-31Z, for the start of that day in that zone.",
@@ -72,13 +72,13 @@ final class Selection {
             paramLabel = "TIME",
             converter = TypedTime.Converter.class,
             order = 24,
-            description = "Only the letters written before this time, which has the forms of --since.")
+            description = "Only the dead letters written before this time, which has the forms of --since.")
     private @Nullable Instant before;
 
-    @Option(names = "--key", paramLabel = "TEXT", order = 25, description = "Only the letters with this key.")
+    @Option(names = "--key", paramLabel = "TEXT", order = 25, description = "Only the dead letters with this key.")
     private @Nullable String key;
 
-    @Option(names = "--key-hex", paramLabel = "HEX", order = 26, description = "Only the letters with this binary key.")
+    @Option(names = "--key-hex", paramLabel = "HEX", order = 26, description = "Only the dead letters with this binary key.")
     private @Nullable String keyHex;
 
     /** Whether {@link #exception} selects only the class with exactly this name. */
@@ -169,7 +169,7 @@ final class Selection {
         try {
             LetterFilter.of(List.of(id));
         } catch (IllegalArgumentException e) {
-            throw new Failure(Exit.USAGE, "'" + id + "' is not the id of a letter. \"letters list\" shows the ids");
+            throw new Failure(Exit.USAGE, "'" + id + "' is not the id of a dead letter. \"letters list\" shows the ids");
         }
     }
 
@@ -183,7 +183,7 @@ final class Selection {
         AtomicLong examined = new AtomicLong();
         LetterFilter filter = (ids == null ? LetterFilter.all() : LetterFilter.of(ids)).matching(letter -> {
             eachLetter.run();
-            terminal.progress("letters read", examined.incrementAndGet());
+            terminal.progress("dead letters read", examined.incrementAndGet());
             return true;
         });
         filter = inputTopic == null ? filter : filter.inputTopic(inputTopic);

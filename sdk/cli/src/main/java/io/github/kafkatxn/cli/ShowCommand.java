@@ -8,7 +8,7 @@ import org.apache.kafka.common.header.Header;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-@Command(name = "show", description = "Shows one letter with its key, its value and all its headers.")
+@Command(name = "show", description = "Shows one dead letter with its key, its value and all its headers.")
 @SuppressWarnings("NullAway.Init") // picocli sets the required flag.
 final class ShowCommand extends LetterCommand {
     @Option(
@@ -16,7 +16,7 @@ final class ShowCommand extends LetterCommand {
             required = true,
             paramLabel = "ID",
             order = 20,
-            description = "The id of the letter, from \"letters list\". Required.")
+            description = "The id of the dead letter, from \"letters list\". Required.")
     private String id;
 
     @Override
@@ -31,7 +31,7 @@ final class ShowCommand extends LetterCommand {
             if (page.problems().first().stream().noneMatch(problem -> id.equals(problem.id()))) {
                 throw new Failure(
                         Exit.FAILED,
-                        "The group " + group + " has no letter " + id + ". It may have been replayed, discarded or"
+                        "The group " + group + " has no dead letter " + id + ". It may have been replayed, discarded or"
                                 + " deleted, or belong to another group");
             }
         } else if (json) {

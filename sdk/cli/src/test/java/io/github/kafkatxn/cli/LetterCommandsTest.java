@@ -37,7 +37,7 @@ class LetterCommandsTest {
         cluster.commit("retries", 0, 0);
         cluster.commit("replays", 0, 0);
 
-        assertThat(letters("replay --all --retry-topic retries").ok()).contains("Dry run", "4 letters to retries");
+        assertThat(letters("replay --all --retry-topic retries").ok()).contains("Dry run", "4 dead letters to retries");
         assertThat(letters("discard --all --json").json())
                 .containsEntry("count", 4)
                 .containsEntry("dryRun", true);
@@ -49,10 +49,10 @@ class LetterCommandsTest {
         letters("replay --exception x.Bug --retry-topic retries --replay-topic replays --execute")
                 .ok();
         assertThat(letters("discard --before 2000-01-01T00:00+01:00 --execute").out())
-                .contains("Discarded 0 letters");
+                .contains("Discarded 0 dead letters");
         assertThat(letters("discard --key-hex 0x63 --since 2000-01-01T00:00:00Z --execute")
                         .ok())
-                .contains("Discarded 1 letter.");
+                .contains("Discarded 1 dead letter.");
 
         assertThat(keys("retries")).containsExactly("@a");
         assertThat(keys("replays")).containsExactly("b");
@@ -69,7 +69,7 @@ class LetterCommandsTest {
         letters("replay --input-topic orders --to-input-topics --execute").fails(Exit.REFUSED, "topic orders");
         assertThat(letters("replay --all --to-input-topics --execute").err())
                 .contains("does not read the topic orders");
-        assertThat(letters("count").ok()).startsWith("2 letters");
+        assertThat(letters("count").ok()).startsWith("2 dead letters");
 
         Run forced = letters("replay --key a --replay-topic replays --execute --force");
         assertThat(forced.code()).isZero();
@@ -138,17 +138,17 @@ class LetterCommandsTest {
                 .contains("there: payments");
         assertThat(Run.of("letters count --former-group payments" + cluster.flags.replace("payments", "new"))
                         .ok())
-                .startsWith("2 letters");
+                .startsWith("2 dead letters");
         Run.of("letters count" + cluster.flags + "s").fails(Exit.FAILED, "topic deads does not exist");
         letters("replay --all --retry-topic retry").fails(Exit.FAILED, "topic retry does not exist");
         String id = (String) letters("list --limit 1 --json").json().get("id");
         assertThat(letters("list --limit 1").ok()).hasLineCount(2);
         letters("discard --execute --id " + id).ok();
-        letters("show --id " + id).fails(Exit.FAILED, "has no letter " + id);
+        letters("show --id " + id).fails(Exit.FAILED, "has no dead letter " + id);
 
         cluster.write(Stream.of(new ProducerRecord<>("dead", new byte[1])));
         Run count = letters("count");
-        assertThat(count.out()).startsWith("1 letter");
+        assertThat(count.out()).startsWith("1 dead letter");
         assertThat(count.err()).contains("problem: dead-0@2", "is missing");
         assertThat(count.code()).isEqualTo(Exit.INCOMPLETE);
     }
@@ -160,7 +160,7 @@ class LetterCommandsTest {
 
         assertThat(run(new Terminal(OutputStream.nullOutputStream(), err, UTF_8, true), "count"))
                 .isZero();
-        assertThat(err.toString(UTF_8)).matches("1 letters read\\.{3}\r +\r");
+        assertThat(err.toString(UTF_8)).matches("1 dead letters read\\.{3}\r +\r");
 
         err.reset();
         OutputStream full = new OutputStream() {

@@ -131,7 +131,7 @@ class OperatorsDayIT {
                 + Path.of("target", "test-classes").toAbsolutePath();
         Jar withModule = Jar.start(
                 folder, List.of("-cp", classPath, KafkaTxnCommand.class.getName()), "letters count " + letters);
-        assertThat(withModule.finish().ok()).startsWith("0 letters");
+        assertThat(withModule.finish().ok()).startsWith("0 dead letters");
 
         Files.writeString(Path.of("target", "operators-day.txt"), transcript);
         assertThat(steps).isEmpty();

@@ -83,7 +83,7 @@ class PackagedToolIT {
         await().atMost(Duration.ofMinutes(1))
                 .until(() -> cluster.kafka.state().lastStableOffset(new TopicPartition("replays", 0)) == 501);
 
-        assertThat(Jar.start(folder, replay).finish().ok()).contains("Replayed 700 letters");
+        assertThat(Jar.start(folder, replay).finish().ok()).contains("Replayed 700 dead letters");
         assertThat(cluster.kafka.records("replays"))
                 .extracting(TopicRecord::key)
                 .isEqualTo(keys);

@@ -26,12 +26,12 @@ class PrintedNamesTest {
         cluster.write(Stream.of(letter("a", "x.Late"), letter("b", "y.Late"), letter("c", "x.Shop$Bug")));
 
         Run count = letters("count --exception Late --since 2000-01-01");
-        assertThat(count.out()).startsWith("2 letters");
+        assertThat(count.out()).startsWith("2 dead letters");
         assertThat(count.err()).contains("--since 2000-01-01 is read as 2000-01-01T00:00:00Z");
         letters("discard --exception Late --execute").fails(Exit.USAGE, "ambiguous", "x.Late, y.Late");
 
         Run discard = letters("discard --exception Bug --since 1d --execute");
-        assertThat(discard.out()).contains("Discarded 1 letter.");
+        assertThat(discard.out()).contains("Discarded 1 dead letter.");
         assertThat(discard.err()).contains("--since 1d is read as", "Bug is read as x.Shop$Bug");
         assertThat(letters("count --json").json()).containsEntry("byException", Map.of("x.Late", 1, "y.Late", 1));
     }
@@ -47,6 +47,6 @@ class PrintedNamesTest {
         assertThat(letters("accept-lost-state").ok()).startsWith("Dry run");
         letters("count").fails(Exit.FAILED, "kafka-txn letters accept-lost-state");
         letters("accept-lost-state --execute").ok();
-        assertThat(letters("count").ok()).startsWith("1 letter");
+        assertThat(letters("count").ok()).startsWith("1 dead letter");
     }
 }

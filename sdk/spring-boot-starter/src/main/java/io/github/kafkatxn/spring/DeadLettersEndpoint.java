@@ -81,10 +81,10 @@ final class DeadLettersEndpoint {
                     .toList();
             if (handled.count() != letters.size()) {
                 throw new IllegalStateException(
-                        "replayed only " + handled.count() + " of " + letters.size() + " letters. "
+                        "replayed only " + handled.count() + " of " + letters.size() + " dead letters. "
                                 + (problems.isEmpty()
                                         ? "Another call may have handled the others"
-                                        : "Letter " + problems.get(0).id() + ": "
+                                        : "Dead letter " + problems.get(0).id() + ": "
                                                 + problems.get(0).reason()));
             }
             return ok(letters.stream().map(views::brief).toList());
@@ -144,7 +144,7 @@ final class DeadLettersEndpoint {
             LetterParameters selection = new LetterParameters(ids, inputTopic, exception, since, before);
             if (selection.isEmpty() != LetterParameters.flag("all", all)) {
                 throw new IllegalArgumentException(
-                        "select the letters either with all=true, or with ids, inputTopic, exception, since or before");
+                        "select the dead letters either with all=true, or with ids, inputTopic, exception, since or before");
             }
             boolean onlyCount = LetterParameters.flag("dryRun", dryRun);
             DeadLetters letters = onlyCount ? processor.deadLetters().dryRun() : processor.deadLetters();

@@ -124,7 +124,7 @@ public final class LetterChanges implements AutoCloseable {
             new LetterScan(settings, call.letters, LetterFilter.all(), null)
                     .formerGroups(clients)
                     .forEach(call::repair);
-            LOG.warn("{}: acceptLostState() was called. Letters whose state was lost are available again", settings);
+            LOG.warn("{}: acceptLostState() was called. Dead letters whose state was lost are available again", settings);
         }
     }
 
@@ -184,8 +184,8 @@ public final class LetterChanges implements AutoCloseable {
             problems.ofLetter(
                     id,
                     Reason.MAYBE_REPLAYED,
-                    "an earlier program may have replayed the letter, and its committed offset may have expired."
-                            + " Check the letter, and replay or discard it by its id");
+                    "an earlier program may have replayed the dead letter, and its committed offset may have expired."
+                            + " Check the dead letter, and replay or discard it by its id");
             return;
         }
         int count = partitions(target == null ? origin.topic() : target);
@@ -272,7 +272,7 @@ public final class LetterChanges implements AutoCloseable {
             problems.ofLetter(
                     ids.get(0),
                     Reason.NOT_SENT,
-                    "the letter cannot be sent to " + copies.get(0).topic() + ": " + error.cause());
+                    "the dead letter cannot be sent to " + copies.get(0).topic() + ": " + error.cause());
         } else {
             throw LetterFailures.ofTransaction(error, 0);
         }

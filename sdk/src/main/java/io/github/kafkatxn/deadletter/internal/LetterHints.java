@@ -70,17 +70,17 @@ final class LetterHints {
         if (!hasMatch && exceptions.total() > 0) {
             add(
                     Kind.NO_MATCH,
-                    "The filter selects no letter. The group " + settings.group() + " has " + exceptions.total()
+                    "The filter selects no dead letter. The group " + settings.group() + " has " + exceptions.total()
                             + "; their exceptions: " + exceptions.names() + "; their input topics: "
                             + inputTopics.names());
         } else if (!hasOwnRecords) {
             GroupTopics topics = group();
-            String others = otherGroups.total() == 0 ? "" : ". These groups have letters there: " + otherGroups.names();
+            String others = otherGroups.total() == 0 ? "" : ". These groups have dead letters there: " + otherGroups.names();
             if (topics != null ? !topics.exists() : !others.isEmpty()) {
                 add(
                         Kind.UNKNOWN_GROUP,
                         "The group " + settings.group() + " has " + (topics == null ? "no" : "neither offsets nor")
-                                + " letters in " + settings.deadLetterTopic() + others);
+                                + " dead letters in " + settings.deadLetterTopic() + others);
             }
         }
     }
@@ -101,7 +101,7 @@ final class LetterHints {
                     topics.exists() ? "Its topics are " + topics.current() : "It has neither members nor offsets";
             add(
                     Kind.UNCONFIRMED_TARGET,
-                    "Letters in the topic " + topic + " may never be processed, because " + name + " does not read it. "
+                    "Dead letters in the topic " + topic + " may never be processed, because " + name + " does not read it. "
                             + known + remedy(topic, topics));
         }
     }
@@ -149,7 +149,7 @@ final class LetterHints {
                     Kind.UNCONFIRMED_TARGET,
                     "The target " + target
                             + " is probably an input topic, because its first records are neither replays"
-                            + " nor retries. Letters would stop its partitions, or reach the wrong transform. Name the"
+                            + " nor retries. Dead letters would stop its partitions, or reach the wrong transform. Name the"
                             + " replay topic of the processor");
         }
     }
@@ -160,9 +160,9 @@ final class LetterHints {
             targetIsInput = true;
             add(
                     Kind.UNCONFIRMED_TARGET,
-                    "The target " + target + " is the input topic of a selected letter, so every other group that reads"
-                            + " it would process the letters again. Name the replay topic of the processor. If that is "
-                            + target + ", discard the letters that have it as their input topic");
+                    "The target " + target + " is the input topic of a selected dead letter, so every other group that reads"
+                            + " it would process the dead letters again. Name the replay topic of the processor. If that is "
+                            + target + ", discard the dead letters that have it as their input topic");
         }
     }
 

@@ -12,7 +12,7 @@ public record LetterId(int partition, long offset, String topicId) {
         Matcher parts = TEXT.matcher(text);
         if (!parts.matches()) {
             throw new IllegalArgumentException(
-                    "'" + text + "' is not the id of a dead letter. Use an id from the list of the letters");
+                    "'" + text + "' is not the id of a dead letter. Use an id from the list of the dead letters");
         }
         return new LetterId(Integer.parseInt(parts.group(1)), Long.parseLong(parts.group(2)), parts.group(3));
     }

@@ -161,20 +161,20 @@ final class LetterScan {
         String problem;
         if (status == Status.UNKNOWN) {
             reason = Reason.DAMAGED_STATE;
-            problem = "the letter may have been replayed: its entry in the state topic " + settings.stateTopic()
+            problem = "the dead letter may have been replayed: its entry in the state topic " + settings.stateTopic()
                     + " is damaged. See \"kafka-txn letters accept-lost-state --help\"";
         } else if (origin == null || letter == null) {
             reason = Reason.UNREADABLE;
             problem = String.valueOf(parsed.problem());
         } else if (LetterHeaders.deadLetterField(record.headers(), LetterHeaders.FOREIGN) != null) {
             reason = Reason.MISPLACED;
-            problem = "the record in " + origin.topic() + " was no input. The message of the letter names the cause";
+            problem = "the record in " + origin.topic() + " was no input. The message of the dead letter names the cause";
         } else if (settings.knowsInputs() && !settings.isInput(origin.topic())) {
             reason = Reason.OTHER_TOPIC;
             problem = origin.topic().equals(settings.retryTopic())
                             || origin.topic().equals(settings.replayTopic())
                     ? "the record in " + origin.topic()
-                            + " was no retry or replay of this group. The message of the letter names the cause"
+                            + " was no retry or replay of this group. The message of the dead letter names the cause"
                     : "the processor does not read the topic " + origin.topic();
         } else {
             return reader.letter(id, letter, origin);
@@ -231,7 +231,7 @@ final class LetterScan {
             throw LetterFailures.of(
                     Kind.CONFIGURATION,
                     "The id " + id + " belongs to another topic, or " + settings.deadLetterTopic()
-                            + " was deleted and created again. List the letters again");
+                            + " was deleted and created again. List the dead letters again");
         }
         return id;
     }

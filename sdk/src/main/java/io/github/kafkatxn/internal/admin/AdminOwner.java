@@ -53,7 +53,7 @@ final class AdminOwner {
                 result.complete(value);
             } else if (isClosing(failure) && !admin.isClosed()) {
                 result.completeExceptionally(
-                        new DisconnectException("the admin client is replaced after a refused login", failure));
+                        new DisconnectException("the admin client is replaced after a failed authentication", failure));
             } else {
                 result.completeExceptionally(failure);
             }

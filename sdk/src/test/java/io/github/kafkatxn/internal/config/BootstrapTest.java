@@ -50,7 +50,7 @@ class BootstrapTest {
                     throw new KafkaException("Failed to construct kafka producer", new KafkaException(cause));
                 }))
                 .isInstanceOf(TimeoutException.class)
-                .hasMessageContaining("login service");
+                .hasMessageContaining("authentication service");
     }
 
     @ParameterizedTest

@@ -34,7 +34,7 @@ abstract class LetterHintsContract extends KafkaFixture {
 
         assertThat(counts.total()).isZero();
         assertThat(counts.problems().count()).isZero();
-        assertHint(counts.hints(), Kind.UNKNOWN_GROUP, "neither offsets nor letters", "there: " + topics.group);
+        assertHint(counts.hints(), Kind.UNKNOWN_GROUP, "neither offsets nor dead letters", "there: " + topics.group);
         assertThat(misspelt.list(all(), null, 10).hints()).isEqualTo(counts.hints());
         assertThat(misspelt.discard(all()).hints()).isEqualTo(counts.hints());
 

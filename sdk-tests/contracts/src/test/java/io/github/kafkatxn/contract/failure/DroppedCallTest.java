@@ -87,7 +87,7 @@ class DroppedCallTest extends LoginFixture {
 
             assertThat(error.action()).isEqualTo(Action.RECREATE);
             assertThat(error.inDoubt()).isTrue();
-            assertThat(error.message()).contains("refused a login");
+            assertThat(error.message()).contains("refused an authentication");
             TxnResult.repeat(producer::recreate, atMost(20)).orElseThrow();
             TxnResult.repeat(withRecord(producer)::commit, atMost(20)).orElseThrow();
         }

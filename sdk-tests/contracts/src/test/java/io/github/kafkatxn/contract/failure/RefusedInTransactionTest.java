@@ -51,7 +51,7 @@ class RefusedInTransactionTest {
             TxnError failure = error(transaction.commit());
 
             assertThat(failure.action()).isEqualTo(Action.ABORT_AND_REPLAY);
-            assertThat(failure.message()).contains("a broker refuses the login");
+            assertThat(failure.message()).contains("a broker refuses the authentication");
             assertThat(transaction.abort().action()).contains(Action.RECREATE);
             refusals.remove();
             assertContinues(producer);

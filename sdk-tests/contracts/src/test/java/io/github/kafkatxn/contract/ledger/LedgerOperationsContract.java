@@ -114,7 +114,7 @@ abstract class LedgerOperationsContract extends ShareFixture {
             ledger.deleteBefore(probe().logEnd(ledger.name()));
         }
         List<String> before = List.copyOf(topics.fed());
-        String defect = deleted ? "has lost claims" : "Cannot read the claim at offset";
+        String defect = deleted ? "has lost records" : "Cannot read the ledger record at offset";
 
         feed(topics, 0, 1);
 

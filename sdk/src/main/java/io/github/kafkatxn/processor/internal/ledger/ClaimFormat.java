@@ -62,7 +62,7 @@ record ClaimFormat(String group, Uuid inputId) {
     /** @throws ConfigException if the record is no claim, or belongs to another group or input topic */
     Claim decode(ConsumerRecord<byte[], byte[]> record) {
         Function<String, DamagedDataException> damage = defect -> new DamagedDataException(
-                "the claim at " + place(record),
+                "the ledger record at " + place(record),
                 defect,
                 "No other application may write to a ledger, and a producer interceptor must not change its records. "
                         + Remedies.NEW_LEDGER);
@@ -73,7 +73,7 @@ record ClaimFormat(String group, Uuid inputId) {
         fields.readByte("version", VERSION, VERSION);
         String claimedGroup = fields.readText("group id");
         Uuid claimedInput = readUuid(fields, "topic id");
-        Uuid id = readUuid(fields, "claim id");
+        Uuid id = readUuid(fields, "record id");
         long floor = fields.readLong("floor", 0, Long.MAX_VALUE);
         long cut = fields.readLong("cut", 0, record.offset());
         List<Range> ranges = new ArrayList<>();
@@ -92,11 +92,11 @@ record ClaimFormat(String group, Uuid inputId) {
 
     private void requireOwner(ConsumerRecord<?, ?> record, String claimedGroup, Uuid claimedInput) {
         if (!claimedGroup.equals(group)) {
-            throw new ConfigException("The claim at " + place(record) + " belongs to the group " + claimedGroup
+            throw new ConfigException("The ledger record at " + place(record) + " belongs to the group " + claimedGroup
                     + ", not to " + group + ". Give each group its own " + Remedies.SETTING);
         }
         if (!claimedInput.equals(inputId)) {
-            throw new ConfigException("The claim at " + place(record) + " belongs to an input topic with the id "
+            throw new ConfigException("The ledger record at " + place(record) + " belongs to an input topic with the id "
                     + claimedInput + ", not " + inputId + ". The input topic was probably deleted and created again. "
                     + Remedies.NEW_LEDGER);
         }

@@ -125,7 +125,7 @@ final class LedgerReader {
                 return answers;
             }
             if (isCancelled.getAsBoolean() || clock.nanos() - lastProgress > LONGEST_SILENCE.toNanos()) {
-                throw new TimeoutException("the brokers have not returned the claims of "
+                throw new TimeoutException("the brokers have not returned the ledger records of "
                         + open.stream().map(topics::ledgerOf).toList() + " in time");
             }
             if (poll(open)) {

@@ -127,7 +127,7 @@ final class LedgerTopics {
     private void requireSameId(String topic, Uuid id) {
         if (!ids.computeIfAbsent(topic, name -> id).equals(id)) {
             throw fail(new ConfigException("The " + (isInput(topic) ? "input" : "ledger") + " topic " + topic
-                    + " was deleted and created again, so the claims do not match the records. "
+                    + " was deleted and created again, so the ledger records do not match the input records. "
                     + Remedies.NEW_LEDGER));
         }
     }

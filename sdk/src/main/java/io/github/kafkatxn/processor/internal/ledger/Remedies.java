@@ -19,8 +19,8 @@ public final class Remedies {
     private Remedies() {}
 
     static ConfigException claimsLost(TopicPartition ledger) {
-        return new ConfigException("The ledger " + ledger + " has lost claims, because its retention or another"
-                + " application has deleted records. " + NEW_LEDGER);
+        return new ConfigException("The ledger " + ledger + " has lost records, because its retention or another"
+                + " application has deleted them. " + NEW_LEDGER);
     }
 
     static String belowFloor(String group, TopicPartition input, long startOffset, long floor) {

@@ -174,7 +174,7 @@ final class Settler {
         TopicPartition ledger = topics.ledgerOf(record.queue.partition);
         String cause = null;
         if (standing instanceof Standing.Contested rival) {
-            cause = "the outcome of the claim at offset " + rival.ledgerOffset() + " of " + ledger + ". An open"
+            cause = "the outcome of the ledger record at offset " + rival.ledgerOffset() + " of " + ledger + ". An open"
                     + " transaction hides it until its timeout. If that has passed, check the leader of the partition,"
                     + " and run kafka-transactions.sh find-hanging";
         } else if (standing instanceof Standing.BelowFloor) {

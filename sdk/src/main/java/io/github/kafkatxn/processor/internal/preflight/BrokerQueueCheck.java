@@ -31,7 +31,7 @@ final class BrokerQueueCheck {
         if (topic.isEmpty()) {
             return;
         }
-        String problem = "The broker's dead-letter queue " + topic + " catches no job of the share group "
+        String problem = "The broker's dead-letter queue " + topic + " catches no record of the share group "
                 + run.needs.group().groupId() + ", because ";
         int version = run.features().get().level("share.version");
         if (version < SHARE_VERSION) {

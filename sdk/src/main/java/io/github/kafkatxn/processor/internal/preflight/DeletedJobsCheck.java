@@ -54,8 +54,8 @@ final class DeletedJobsCheck {
             run.findings.addWarning(
                     "Retention or an operator has deleted records that the share group " + group
                             + " has not finished: at least " + describe(deleted)
-                            + ". These may have been jobs, which the group skips, or only markers and aborted records. Compare the"
-                            + " results with the source before you send a job again, and keep the retention longer than the longest stop of the group");
+                            + ". These may have been input records, which the group skips, or only markers and aborted records. Compare the"
+                            + " results with the source before you send a record again, and keep the retention longer than the longest stop of the group");
         }
     }
 
