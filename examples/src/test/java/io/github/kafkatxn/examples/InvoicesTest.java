@@ -76,7 +76,7 @@ class InvoicesTest {
     private static void write(KafkaProducer<String, Long> producer, long first, long last) {
         producer.beginTransaction();
         for (long number = first; number <= last; number++) {
-            var unused = producer.send(new ProducerRecord<>("state", "last", number));
+            var _ = producer.send(new ProducerRecord<>("state", "last", number));
         }
         producer.flush();
     }

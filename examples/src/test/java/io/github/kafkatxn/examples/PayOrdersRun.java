@@ -123,7 +123,7 @@ final class PayOrdersRun {
         properties.put("linger.ms", 1_000);
         try (var producer = new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < count; i++, orders++) {
-                var unused = producer.send(new ProducerRecord<>("orders", orders % 2, "order " + orders, "1"));
+                var _ = producer.send(new ProducerRecord<>("orders", orders % 2, "order " + orders, "1"));
                 expected.add("order " + orders);
             }
         }

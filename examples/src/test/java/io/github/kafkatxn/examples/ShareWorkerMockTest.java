@@ -64,7 +64,7 @@ class ShareWorkerMockTest {
                 .process(new ConsumerRecords<>(Map.of(new TopicPartition("jobs", 0), List.of(job)), Map.of()));
 
         verify(transaction, times(2)).commit();
-        var unused = verify(transaction).send(new ProducerRecord<>("results", "42", "done paint"));
+        var _ = verify(transaction).send(new ProducerRecord<>("results", "42", "done paint"));
         verify(consumer, never()).takeBack(taken);
     }
 }

@@ -166,7 +166,7 @@ final class CurrentClient<K, V> {
 
     private static void pause(Duration time, CountDownLatch closed) {
         try {
-            var unused = closed.await(time.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = closed.await(time.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

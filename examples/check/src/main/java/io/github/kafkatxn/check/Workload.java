@@ -62,7 +62,7 @@ record Workload(
     /** {@return the committed outputs, sorted} */
     List<String> outputs(ReferenceCluster kafka) {
         return outputTopics.stream()
-                .flatMap(topic -> kafka.records(topic, (unused, key) -> describe(key), describeValue).stream()
+                .flatMap(topic -> kafka.records(topic, (_, key) -> describe(key), describeValue).stream()
                         .map(output -> line(topic, output.key(), output.value())))
                 .sorted()
                 .toList();

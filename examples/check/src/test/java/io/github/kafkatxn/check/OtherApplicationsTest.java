@@ -35,7 +35,7 @@ class OtherApplicationsTest {
                 subscribing(
                                 input -> {
                                     if (input.value().equals("3")) {
-                                        var unused = outside.send(new ProducerRecord<>("out", "outside"));
+                                        var _ = outside.send(new ProducerRecord<>("out", "outside"));
                                         outside.flush();
                                     }
                                     return copy(input);

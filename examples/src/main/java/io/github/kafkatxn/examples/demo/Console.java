@@ -44,7 +44,7 @@ final class Console implements AutoCloseable {
 
     /** Prints the progress until {@link #close()}. */
     void follow(Supplier<String> progress) {
-        var unused = timer.scheduleAtFixedRate(() -> onSecond(progress.get()), 1, 1, TimeUnit.SECONDS);
+        var _ = timer.scheduleAtFixedRate(() -> onSecond(progress.get()), 1, 1, TimeUnit.SECONDS);
     }
 
     synchronized void onSecond(String progress) {

@@ -59,8 +59,7 @@ final class RowProducer implements AutoCloseable {
     }
 
     void start(int rowsPerSecond) {
-        var unused =
-                timer.scheduleAtFixedRate(() -> sendSome(rowsPerSecond), 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = timer.scheduleAtFixedRate(() -> sendSome(rowsPerSecond), 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** From now on, sends as many rows as the application can process. */
@@ -91,7 +90,7 @@ final class RowProducer implements AutoCloseable {
 
     synchronized void send(String row) {
         String key = Integer.toString(sent + 1);
-        var unused = producer.send(new ProducerRecord<>(topic, key, row), (metadata, exception) -> {
+        var _ = producer.send(new ProducerRecord<>(topic, key, row), (metadata, exception) -> {
             if (exception != null) {
                 signal.fail(new DemoFailure("row " + key + " could not be written to " + topic, exception));
             }

@@ -34,7 +34,7 @@ class JobGuideTest {
                 TransactionalProducer.create(settings(kafka), StringSerializer::new, StringSerializer::new)) {
             var transaction = producer.init().orElseThrow().beginTransaction().orElseThrow();
             for (int number = 0; number < INPUTS; number++) {
-                var unused = transaction.send(new ProducerRecord<>("orders", number % 2, "order " + number, "1"));
+                var _ = transaction.send(new ProducerRecord<>("orders", number % 2, "order " + number, "1"));
             }
             transaction.commit().orElseThrow();
         }

@@ -45,7 +45,7 @@ class LoopStateGuideTest {
             kafka.produce("orders", "ann", "30");
             try (RecordLoop loop = counting(settings, load)) {
                 while (kafka.records("counts").size() < total) {
-                    var unused = loop.transact(Duration.ofMillis(50));
+                    var _ = loop.transact(Duration.ofMillis(50));
                 }
             }
         }

@@ -247,7 +247,7 @@ class RecordLoopRandomTest {
             int partition = kinds.size() == 1 ? 0 : random.nextInt(PARTITIONS);
             String key = partition + "@" + inputs.get(partition).size();
             inputs.get(partition).add(kind);
-            var unused = feeder.send(new ProducerRecord<>("in", partition, key, kind.name()));
+            var _ = feeder.send(new ProducerRecord<>("in", partition, key, kind.name()));
         }
         feeder.flush();
     }
@@ -330,7 +330,7 @@ class RecordLoopRandomTest {
                         .as("the loop is stuck; seed %d: %s", seed, loop.status())
                         .isFalse();
                 try {
-                    var unused = loop.transact(POLL);
+                    var _ = loop.transact(POLL);
                 } catch (ArithmeticException e) {
                     // The record comes again.
                 }

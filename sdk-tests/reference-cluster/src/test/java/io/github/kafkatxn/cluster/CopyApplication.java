@@ -79,7 +79,7 @@ public final class CopyApplication {
                 new StringSerializer(),
                 new StringSerializer())) {
             for (int i = 0; i < count; i++) {
-                var unused = producer.send(new ProducerRecord<>(IN, "key-" + i, "value-" + i));
+                var _ = producer.send(new ProducerRecord<>(IN, "key-" + i, "value-" + i));
             }
         }
     }
@@ -116,7 +116,7 @@ public final class CopyApplication {
         producer.beginTransaction();
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         for (ConsumerRecord<String, String> record : records) {
-            var unused = producer.send(new ProducerRecord<>(OUT, record.key(), record.value()));
+            var _ = producer.send(new ProducerRecord<>(OUT, record.key(), record.value()));
             offsets.put(
                     new TopicPartition(record.topic(), record.partition()), new OffsetAndMetadata(record.offset() + 1));
         }

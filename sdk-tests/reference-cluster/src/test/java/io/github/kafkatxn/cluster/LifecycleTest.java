@@ -211,7 +211,7 @@ class LifecycleTest {
         try (KafkaProducer<String, String> producer = producer(cluster, Map.of("transactional.id", id))) {
             producer.initTransactions();
             producer.beginTransaction();
-            var unused = producer.send(new ProducerRecord<>(topic, "value"));
+            var _ = producer.send(new ProducerRecord<>(topic, "value"));
             producer.commitTransaction();
         }
     }

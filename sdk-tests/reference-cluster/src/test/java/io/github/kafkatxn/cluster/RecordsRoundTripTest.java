@@ -56,7 +56,7 @@ class RecordsRoundTripTest {
                 producer(Map.of("compression.type", compression, "linger.ms", 5))) {
             for (int i = 0; i < 5_000; i++) {
                 sent.add("value-" + i + "-" + "x".repeat(i % 300));
-                var unused = producer.send(new ProducerRecord<>("t", 0, null, sent.get(i)));
+                var _ = producer.send(new ProducerRecord<>("t", 0, null, sent.get(i)));
             }
         }
         List<ConsumerRecord<String, String>> read =

@@ -99,7 +99,7 @@ class StreamsTest {
                 new StringSerializer(),
                 new StringSerializer())) {
             IntStream.range(0, LINES_A_RUN).forEach(i -> {
-                var unused = producer.send(new ProducerRecord<>(LINES, "line-" + i, "To be to"));
+                var _ = producer.send(new ProducerRecord<>(LINES, "line-" + i, "To be to"));
             });
         }
     }

@@ -269,7 +269,7 @@ class AlertRulesTest {
     private <K, V> void failingPool(TransactionPool<K, V> pool) throws Exception {
         Scrape before = scrape();
         kafka.faults().on(ApiKey.PRODUCE).everyTime().answerWith(Errors.TOPIC_AUTHORIZATION_FAILED);
-        var unused = pool.run(Duration.ofSeconds(2), batch -> batch.send(new ProducerRecord<>("orders", null)));
+        var _ = pool.run(Duration.ofSeconds(2), batch -> batch.send(new ProducerRecord<>("orders", null)));
 
         alerts.assertFire(
                 healthy.repeat(10, before, scrapeWhen(scrape -> scrape.sum("failed_batches") > 0)), "PoolFails");

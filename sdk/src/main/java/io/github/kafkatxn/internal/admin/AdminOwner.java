@@ -48,7 +48,7 @@ final class AdminOwner {
     /** A client that another thread is replacing rejects a call as a wrong use, but the next attempt can succeed. */
     private <V> CompletableFuture<V> follow(KafkaFuture<V> response) {
         CompletableFuture<V> result = new CompletableFuture<>();
-        var unused = response.whenComplete((value, failure) -> {
+        var _ = response.whenComplete((value, failure) -> {
             if (failure == null) {
                 result.complete(value);
             } else if (isClosing(failure) && !admin.isClosed()) {

@@ -97,7 +97,7 @@ public final class Answer<T> {
     /** {@return the exception of {@link #get}; empty for a value} */
     public Optional<KafkaException> failure() {
         try {
-            var unused = get();
+            var _ = get();
             return Optional.empty();
         } catch (KafkaException e) {
             return Optional.of(e);

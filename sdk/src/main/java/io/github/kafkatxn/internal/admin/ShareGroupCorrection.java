@@ -78,7 +78,7 @@ public record ShareGroupCorrection(String name, String value, Severity severity,
             if (changes.isEmpty()) {
                 return changes;
             }
-            var unused = admin.groups().alterConfig(groupId, changes, deadline).get();
+            var _ = admin.groups().alterConfig(groupId, changes, deadline).get();
             // The controller has stored the change, but a broker applies it a little later.
             while (!corrections
                     .apply(admin.groups().config(groupId, deadline).get())

@@ -77,7 +77,7 @@ final class SpacedClient implements KafkaClient {
     /** Throws if kafka-clients has other fields or further methods, or if the JVM refuses to change a final field. */
     static void install(KafkaProducer<?, ?> producer) throws ReflectiveOperationException {
         for (Method method : KafkaClient.class.getMethods()) {
-            var unused = SpacedClient.class.getDeclaredMethod(method.getName(), method.getParameterTypes());
+            var _ = SpacedClient.class.getDeclaredMethod(method.getName(), method.getParameterTypes());
         }
         Object sender =
                 Objects.requireNonNull(field(KafkaProducer.class, "sender").get(producer));

@@ -128,7 +128,7 @@ public final class TopicCreator {
             Map<String, String> settings = new TreeMap<>(needed);
             settings.putAll(tuning);
             try {
-                var unused = admin.topics()
+                var _ = admin.topics()
                         .create(request.configs(settings), deadline)
                         .get();
                 LOG.info(

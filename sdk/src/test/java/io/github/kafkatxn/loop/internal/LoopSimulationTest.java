@@ -376,8 +376,7 @@ class LoopSimulationTest {
                     record.headers().add("seen", null);
                 }
                 counters.put(partition.name, counters.get(partition.name) + 1);
-                inputs.computeIfAbsent(partition.name, unused -> new ArrayList<>())
-                        .add(record.offset());
+                inputs.computeIfAbsent(partition.name, _ -> new ArrayList<>()).add(record.offset());
                 if (record.offset() == partition.bad || happens(40)) {
                     positions.take(oneAtATime ? i : count);
                     if (oneAtATime) {

@@ -67,7 +67,7 @@ final class ModelConsumer extends MockConsumer<String, String> {
                 partition
                         .records
                         .subSet(from, to)
-                        .forEach(offset -> records.computeIfAbsent(name, unused -> new ArrayList<>())
+                        .forEach(offset -> records.computeIfAbsent(name, _ -> new ArrayList<>())
                                 .add(new ConsumerRecord<>(name.topic(), name.partition(), offset, "", "")));
                 next.put(name, new OffsetAndMetadata(to));
                 positions.put(name, to);

@@ -39,7 +39,7 @@ public final class Payments {
         try (var loop = builder.consume(
                 "payment-service", List.of("orders"), StringDeserializer::new, StringDeserializer::new)) {
             while (instance.isRunning()) {
-                var unused = loop.transact(Duration.ofMillis(100), (orders, outputs) -> {
+                var _ = loop.transact(Duration.ofMillis(100), (orders, outputs) -> {
                     for (var order : orders) {
                         outputs.send(new ProducerRecord<>("payments", order.key(), "paid " + order.value()));
                     }

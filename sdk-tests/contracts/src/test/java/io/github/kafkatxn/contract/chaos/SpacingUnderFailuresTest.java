@@ -101,7 +101,7 @@ class SpacingUnderFailuresTest {
             Future<?> feed = threads.scheduleWithFixedDelay(
                     () -> {
                         String value = topics.newName("input");
-                        var unused = upstream.send(new ProducerRecord<>(in, value, value));
+                        var _ = upstream.send(new ProducerRecord<>(in, value, value));
                     },
                     0,
                     5,
@@ -179,7 +179,7 @@ class SpacingUnderFailuresTest {
                 List<String> values = new ArrayList<>();
                 for (int partition = 0; partition < PARTITIONS; partition++) {
                     values.add(number + "-" + partition);
-                    var unused = transaction.send(new ProducerRecord<>(out, partition, null, values.get(partition)));
+                    var _ = transaction.send(new ProducerRecord<>(out, partition, null, values.get(partition)));
                 }
                 if (TxnResult.repeat(transaction::commit, () -> true).isSuccess()) {
                     committed.addAll(values);

@@ -51,7 +51,7 @@ class ProducerConnectionsTest {
             producer.init().orElseThrow();
             Transaction<String, String> transaction =
                     producer.beginTransaction().orElseThrow();
-            var unused = transaction.send(new ProducerRecord<>("out", "a"));
+            var _ = transaction.send(new ProducerRecord<>("out", "a"));
             transaction.commit().orElseThrow();
 
             TxnError refusal = producer.beginTransaction().error().orElseThrow();

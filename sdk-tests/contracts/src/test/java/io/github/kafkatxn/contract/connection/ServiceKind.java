@@ -156,7 +156,7 @@ enum ServiceKind {
         return () -> {
             try (loop) {
                 while (service.runs()) {
-                    var unused = loop.transact(POLL); // After STOP, the next call throws.
+                    var _ = loop.transact(POLL); // After STOP, the next call throws.
                 }
             }
         };

@@ -130,7 +130,7 @@ class ExtremeSettingsTest extends ProcessorFixture {
 
         try (var pool =
                 TransactionPool.<String, String>start(settings, 1, StringSerializer::new, StringSerializer::new)) {
-            var unused = pool.run(Duration.ofMinutes(1), batch -> batch.send(new ProducerRecord<>(out, "a")));
+            var _ = pool.run(Duration.ofMinutes(1), batch -> batch.send(new ProducerRecord<>(out, "a")));
             failNext.set(true);
             fence(Objects.requireNonNull(id.get()));
 

@@ -69,7 +69,7 @@ class FinalFieldsTest {
                 Map<String, Object> client = Map.of("bootstrap.servers", servers);
                 try (var producer = new KafkaProducer<>(client, new StringSerializer(), new StringSerializer())) {
                     for (String value : values) {
-                        var unused = producer.send(new ProducerRecord<>("in", value));
+                        var _ = producer.send(new ProducerRecord<>("in", value));
                     }
                 }
                 kafka.configureShareGroup("share");

@@ -121,7 +121,7 @@ class NoBrokerAnswersTest {
         private static void refuseEachClient(ServerSocket listener) {
             while (!listener.isClosed()) {
                 try (Socket client = listener.accept()) {
-                    var unused = client.getInputStream().read();
+                    var _ = client.getInputStream().read();
                 } catch (IOException expected) {
                     // The handshake has failed, and the listener has sent an alert.
                 }

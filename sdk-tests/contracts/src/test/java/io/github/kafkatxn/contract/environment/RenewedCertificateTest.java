@@ -128,7 +128,7 @@ class RenewedCertificateTest extends ShareFixture {
 
         try (var renewed = old.recreate().orElseThrow()) {
             Transaction<String, String> transaction = renewed.beginTransaction().orElseThrow();
-            var unused = transaction.send(new ProducerRecord<>(topic, "after"));
+            var _ = transaction.send(new ProducerRecord<>(topic, "after"));
             assertThat(transaction.commit().error()).isEmpty();
         }
     }

@@ -72,6 +72,6 @@ class LongDeliveryTest extends LoginFixture {
     }
 
     private void send() {
-        var unused = transaction.send(new ProducerRecord<>(out, new byte[1]));
+        var _ = transaction.send(new ProducerRecord<>(out, new byte[1]));
     }
 }

@@ -149,7 +149,7 @@ class RenewedPasswordTest extends LoginFixture {
         Topics topics = topics(1);
         ProducerSettings settings = producerSettings();
         write("new");
-        var unused = settings.toBuilder().build();
+        var _ = settings.toBuilder().build();
         refuseOldLogin();
         Files.delete(file);
 

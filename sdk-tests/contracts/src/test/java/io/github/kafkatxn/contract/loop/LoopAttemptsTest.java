@@ -295,7 +295,7 @@ class LoopAttemptsTest extends LoopFixture {
                 new StringSerializer(),
                 new StringSerializer())) {
             for (String value : values) {
-                var unused = producer.send(new ProducerRecord<>("in", partition, "key", value));
+                var _ = producer.send(new ProducerRecord<>("in", partition, "key", value));
             }
         }
     }

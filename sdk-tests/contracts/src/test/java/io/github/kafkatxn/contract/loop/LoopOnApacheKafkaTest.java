@@ -92,7 +92,7 @@ class LoopOnApacheKafkaTest extends KafkaFixture {
         try (var producer =
                 new KafkaProducer<>(target().clientConfig(), new StringSerializer(), new StringSerializer())) {
             LoopFixture.values(from, to).forEach(value -> {
-                var unused = producer.send(new ProducerRecord<>(in, value));
+                var _ = producer.send(new ProducerRecord<>(in, value));
             });
         }
         int[] copied = {0};

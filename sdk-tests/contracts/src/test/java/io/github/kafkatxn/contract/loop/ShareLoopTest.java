@@ -358,7 +358,7 @@ class ShareLoopTest extends LoopFixture {
         try (var producer =
                 TransactionalProducer.create(settings("up").build(), StringSerializer::new, StringSerializer::new)) {
             try (var aborted = producer.init().orElseThrow().beginTransaction().orElseThrow()) {
-                var unused = aborted.send(new ProducerRecord<>("in", "aborted"));
+                var _ = aborted.send(new ProducerRecord<>("in", "aborted"));
                 aborted.flush().orElseThrow();
             }
         }

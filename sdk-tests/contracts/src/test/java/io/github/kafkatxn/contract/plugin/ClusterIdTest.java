@@ -34,7 +34,7 @@ class ClusterIdTest {
                         settings, WritesClusterId::new, Configured.serializer(WritesClusterId::new, Map.of()))) {
             TxnResult.repeat(producer::init, () -> true).orElseThrow();
             var transaction = producer.beginTransaction().orElseThrow();
-            var unused = transaction.send(new ProducerRecord<>("out", "key", "value"));
+            var _ = transaction.send(new ProducerRecord<>("out", "key", "value"));
             transaction.commit().orElseThrow();
 
             String id = admin.describeCluster().clusterId().get();

@@ -208,7 +208,7 @@ final class CopyJob {
     private void pool() {
         try (TransactionPool<String, String> pool =
                 TransactionPool.start(settings(), 2, keySerializer, valueSerializer)) {
-            var unused = pool.run(Duration.ofMinutes(1), batch -> batch.send(record(VALUE)));
+            var _ = pool.run(Duration.ofMinutes(1), batch -> batch.send(record(VALUE)));
             awaitOutput();
         }
     }

@@ -56,7 +56,7 @@ class ReusedObjectsTest extends ProcessorFixture {
         byte[] number = new byte[1];
         try (TransactionPool<String, String> pool =
                 TransactionPool.start(poolSettings(), 1, StringSerializer::new, StringSerializer::new)) {
-            var unused = pool.run(Duration.ofSeconds(60), batch -> {
+            var _ = pool.run(Duration.ofSeconds(60), batch -> {
                 for (int i = 1; i <= 3; i++) {
                     number[0] = (byte) i;
                     ProducerRecord<String, String> record = new ProducerRecord<>(out, "value" + i);
@@ -93,7 +93,7 @@ class ReusedObjectsTest extends ProcessorFixture {
         String out = topic("out", 1);
         try (TransactionPool<String, String> pool =
                 TransactionPool.start(poolSettings(), 1, StringSerializer::new, LengthInHeader::new)) {
-            var unused = pool.run(Duration.ofSeconds(60), batch -> {
+            var _ = pool.run(Duration.ofSeconds(60), batch -> {
                 batch.send(new ProducerRecord<>(out, "a"));
                 batch.send(new ProducerRecord<>(out, "bb"));
             });

@@ -88,7 +88,7 @@ class UndeclaredExceptionsTest extends ProcessorFixture {
             if (record.offset() == 0) {
                 UndeclaredExceptionsTest.<RuntimeException>sneak(new Throwable("of the transform"));
             }
-            var unused = catchThrowable(() -> outputs.send(out, record.key(), record.value()));
+            var _ = catchThrowable(() -> outputs.send(out, record.key(), record.value()));
         }));
 
         eventually("the commit of all records").until(() -> {

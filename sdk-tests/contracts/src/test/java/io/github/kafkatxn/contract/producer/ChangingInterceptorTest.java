@@ -64,7 +64,7 @@ class ChangingInterceptorTest {
                 .property("interceptor.classes", NextLetter.class.getName())
                 .build();
         try (var pool = TransactionPool.start(settings, 1, StringSerializer::new, StringSerializer::new)) {
-            var unused = pool.run(Duration.ofSeconds(60), batch -> batch.send(new ProducerRecord<>("out", "a", "x")));
+            var _ = pool.run(Duration.ofSeconds(60), batch -> batch.send(new ProducerRecord<>("out", "a", "x")));
         }
 
         assertChangedOnce(kafka);

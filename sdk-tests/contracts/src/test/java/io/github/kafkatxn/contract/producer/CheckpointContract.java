@@ -90,7 +90,7 @@ abstract class CheckpointContract extends ProducerFixture {
 
         assertThat(last(fenced).orElseThrow()).isEqualTo("a");
         try (var transaction = fenced.beginTransaction().orElseThrow()) {
-            var unused = transaction.send(new ProducerRecord<>(out, "b"));
+            var _ = transaction.send(new ProducerRecord<>(out, "b"));
             transaction.checkpoint("a", "b");
             assertThat(error(retry(transaction::commit)).action()).isIn(Action.RECREATE, Action.ABORT_AND_REPLAY);
         }
@@ -119,7 +119,7 @@ abstract class CheckpointContract extends ProducerFixture {
 
     private void commit(@Nullable String from, String next) {
         try (var transaction = producer.beginTransaction().orElseThrow()) {
-            var unused = transaction.send(new ProducerRecord<>(out, next));
+            var _ = transaction.send(new ProducerRecord<>(out, next));
             transaction.checkpoint(from, next);
             assertThat(retry(transaction::commit).orElseThrow().records()).isOne();
         }

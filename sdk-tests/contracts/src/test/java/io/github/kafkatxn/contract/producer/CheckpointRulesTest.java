@@ -394,7 +394,7 @@ class CheckpointRulesTest extends ProducerFixture {
 
     private TxnResult<?> commit(@Nullable String from, String next) {
         try (var transaction = producer.beginTransaction().orElseThrow()) {
-            var unused = transaction.send(new ProducerRecord<>(out, next));
+            var _ = transaction.send(new ProducerRecord<>(out, next));
             transaction.checkpoint(from, next);
             return retry(transaction::commit);
         }

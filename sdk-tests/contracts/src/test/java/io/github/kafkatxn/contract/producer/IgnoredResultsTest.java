@@ -62,7 +62,7 @@ class IgnoredResultsTest extends ProducerFixture {
         try (var transaction = beginWithRecord(producer, out, "a")) {
             transaction.send(new ProducerRecord<>(out, TOO_LARGE));
             transaction.send(new ProducerRecord<>(out, "rejected after the failure"));
-            var unused = transaction.commit();
+            var _ = transaction.commit();
         }
 
         assertThat(warnings())
@@ -225,7 +225,7 @@ class IgnoredResultsTest extends ProducerFixture {
         assertCanCommit(ready(settings())); // The cluster now has a coordinator.
         cluster().faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().hold();
         var settings = cluster().faults().on(ApiKey.DESCRIBE_CONFIGS).everyTime();
-        var unused = settingsAreForbidden ? settings.answerWith(Errors.CLUSTER_AUTHORIZATION_FAILED) : settings.hold();
+        var _ = settingsAreForbidden ? settings.answerWith(Errors.CLUSTER_AUTHORIZATION_FAILED) : settings.hold();
 
         TxnError error = error(create(withCallTimeout(Duration.ofSeconds(2))).init());
         cluster().faults().clear();

@@ -188,7 +188,7 @@ class OneClusterTest {
         return ready.beginTransaction()
                 .fold(
                         transaction -> {
-                            var unused = transaction.send(new ProducerRecord<>("out", "value"));
+                            var _ = transaction.send(new ProducerRecord<>("out", "value"));
                             return retry(transaction::commit);
                         },
                         TxnResult::failure);

@@ -107,7 +107,7 @@ class OwnFailureTest extends ProducerFixture {
     @Test
     void anEarlierFailureStays() {
         try (var transaction = producer.beginTransaction().orElseThrow()) {
-            var unused = transaction.send(new ProducerRecord<>(out, "x".repeat(2_000_000)));
+            var _ = transaction.send(new ProducerRecord<>(out, "x".repeat(2_000_000)));
             transaction.fail(ownFailure);
 
             assertThat(error(transaction.commit()).cause()).isInstanceOf(RecordTooLargeException.class);
@@ -127,7 +127,7 @@ class OwnFailureTest extends ProducerFixture {
                         held.release();
                     },
                     OWN_THREAD);
-            var unused = transaction.send(new ProducerRecord<>(out, "a"));
+            var _ = transaction.send(new ProducerRecord<>(out, "a"));
 
             assertThat(transaction.commit().isSuccess()).isEqualTo(awaited == ApiKey.END_TXN);
             assertThat(transaction.failure().isEmpty()).isEqualTo(awaited == ApiKey.END_TXN);

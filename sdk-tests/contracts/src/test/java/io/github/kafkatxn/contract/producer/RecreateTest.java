@@ -142,7 +142,7 @@ class RecreateTest extends ProducerFixture {
         var recreated = CompletableFuture.supplyAsync(producer::recreate, OWN_THREAD);
         init.awaitHit();
 
-        var unused = producer.close(Duration.ofSeconds(1));
+        var _ = producer.close(Duration.ofSeconds(1));
 
         assertThat(recreated.join().action()).contains(Action.RETRY_CALL);
         init.release();
@@ -166,7 +166,7 @@ class RecreateTest extends ProducerFixture {
         var recreated = CompletableFuture.supplyAsync(producer::recreate, OWN_THREAD);
         closing.join();
 
-        var unused = producer.close(Duration.ofMillis(1));
+        var _ = producer.close(Duration.ofMillis(1));
         closed.complete(null);
 
         assertThat(recreated.join().action()).contains(Action.RETRY_CALL);
@@ -178,7 +178,7 @@ class RecreateTest extends ProducerFixture {
         var producer = ready(settings());
         var transaction = beginWithRecord(producer, topic("out"), "lost");
         cluster().faults().on(ApiKey.END_TXN).answerWith(Errors.PRODUCER_FENCED);
-        var unused = transaction.commit();
+        var _ = transaction.commit();
 
         CompletableFuture.runAsync(() -> recreate(producer), OWN_THREAD).join();
 

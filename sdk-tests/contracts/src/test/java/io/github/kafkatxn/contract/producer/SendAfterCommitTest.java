@@ -33,7 +33,7 @@ class SendAfterCommitTest extends ProducerFixture {
         try (TransactionPool<String, String> pool =
                 TransactionPool.start(settings().build(), 1, StringSerializer::new, StringSerializer::new)) {
             List<Batch<String, String>> batches = new ArrayList<>();
-            var unused = pool.run(Duration.ofSeconds(60), batches::add);
+            var _ = pool.run(Duration.ofSeconds(60), batches::add);
 
             assertThat(logOf(() -> batches.get(0).send(new ProducerRecord<>(out, "late"))))
                     .anyMatch(line -> line.contains(out));

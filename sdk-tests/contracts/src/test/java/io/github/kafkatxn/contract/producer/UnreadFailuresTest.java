@@ -44,7 +44,7 @@ class UnreadFailuresTest extends ProducerFixture {
     @ValueSource(booleans = {false, true})
     void anIgnoredCommitStopsTheNextTransaction(boolean repeats) {
         try (var transaction = failed()) {
-            var unused = repeats ? TxnResult.repeat(transaction::commit, () -> true) : transaction.commit();
+            var _ = repeats ? TxnResult.repeat(transaction::commit, () -> true) : transaction.commit();
         }
 
         var next = producer.beginTransaction();
@@ -75,7 +75,7 @@ class UnreadFailuresTest extends ProducerFixture {
     @MethodSource("waysToRead")
     void aProgramThatReadsTheFailureKeepsItsProducer(Function<Transaction<?, ?>, Object> commitAndRead) {
         try (var transaction = failed()) {
-            var unused = commitAndRead.apply(transaction);
+            var _ = commitAndRead.apply(transaction);
         }
 
         assertCanCommit(producer);

@@ -60,7 +60,7 @@ class WakeUpsTest {
 
     private void commit(String topic) {
         var transaction = producer.beginTransaction().orElseThrow();
-        var unused = transaction.send(new ProducerRecord<>(topic, "value"));
+        var _ = transaction.send(new ProducerRecord<>(topic, "value"));
         transaction.commit().orElseThrow();
         committed++;
     }

@@ -75,7 +75,7 @@ final class PollApplication implements Application {
             transaction.poll(consumer, LoopApplication.POLL).forEach(records::add);
             try {
                 ListLoop.transform(setup, records, output -> {
-                    var unused = transaction.send(output);
+                    var _ = transaction.send(output);
                 });
             } catch (Exception e) {
                 transaction.fail(e);

@@ -210,7 +210,7 @@ final class CarelessProgram implements AutoCloseable {
                     throw new ArithmeticException("job " + job);
                 }
                 for (String topic : topics) {
-                    var unused = transaction.send(
+                    var _ = transaction.send(
                             new ProducerRecord<>(topic, jobs.get(job).value()));
                 }
                 acceptIf(when == Accepts.AFTER_EACH_OUTPUT, List.of(job));

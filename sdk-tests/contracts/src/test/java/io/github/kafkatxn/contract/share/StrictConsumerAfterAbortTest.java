@@ -181,7 +181,7 @@ class StrictConsumerAfterAbortTest extends StrictConsumerFixture {
             transaction.sendShareAcknowledgementsToTransaction(
                     taken, consumer.shareGroupMetadata().orElseThrow());
             for (var job : some) {
-                var unused = transaction.send(new ProducerRecord<>(topics.out(), job.value()));
+                var _ = transaction.send(new ProducerRecord<>(topics.out(), job.value()));
             }
             return transaction.commit();
         }
@@ -191,7 +191,7 @@ class StrictConsumerAfterAbortTest extends StrictConsumerFixture {
     private TxnResult<?> commitReport() {
         String reports = topic("reports", 1);
         try (var transaction = begin()) {
-            var unused = transaction.send(new ProducerRecord<>(reports, "report"));
+            var _ = transaction.send(new ProducerRecord<>(reports, "report"));
             sendAcknowledgements(transaction, consumer);
             return transaction.commit();
         }

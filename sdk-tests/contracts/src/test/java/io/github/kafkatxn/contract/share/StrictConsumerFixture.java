@@ -42,7 +42,7 @@ abstract class StrictConsumerFixture extends ShareFixture {
         try (var producer = new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer())) {
             for (int job = 0; job < JOBS; job++) {
                 topics.fed().add("job " + job);
-                var unused = producer.send(new ProducerRecord<>(topics.in(), "job " + job));
+                var _ = producer.send(new ProducerRecord<>(topics.in(), "job " + job));
             }
         }
     }
@@ -69,7 +69,7 @@ abstract class StrictConsumerFixture extends ShareFixture {
             ConsumerRecord<String, String> job,
             Transaction<String, String> transaction,
             TransactionalShareConsumer<String, String> consumer) {
-        var unused = transaction.send(new ProducerRecord<>(topics.out(), job.value()));
+        var _ = transaction.send(new ProducerRecord<>(topics.out(), job.value()));
         consumer.acknowledge(job, ACCEPT);
     }
 

@@ -63,7 +63,7 @@ class ShopApplicationIT {
                 "--logging.level.root=warn")) {
             TransactionPool<String, String> pool = application.getBean(TransactionPool.class);
 
-            var unused = pool.run(
+            var _ = pool.run(
                     Duration.ofSeconds(60), batch -> batch.send(new ProducerRecord<>("orders", "42", "100 EUR")));
 
             assertThat(firstPayments(servers)).extracting(ConsumerRecord::value).containsExactly("paid 100 EUR");

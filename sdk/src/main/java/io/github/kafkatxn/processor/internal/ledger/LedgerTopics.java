@@ -151,7 +151,7 @@ final class LedgerTopics {
 
     private void addPartitions(String input, String ledger, int count) {
         try {
-            var unused = cluster.admin()
+            var _ = cluster.admin()
                     .topics()
                     .increasePartitions(ledger, count, cluster.deadline())
                     .get();

@@ -75,7 +75,7 @@ final class ClusterChecks {
     static void transactions(CheckRun run) {
         Duration timeout = run.needs.transactionTimeout();
         try {
-            var unused = run.admin
+            var _ = run.admin
                     .transactions()
                     .fence(List.of(run.needs.unusedTransactionalId()), timeout, run.deadline())
                     .get();

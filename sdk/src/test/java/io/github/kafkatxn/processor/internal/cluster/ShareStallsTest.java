@@ -31,7 +31,7 @@ class ShareStallsTest implements Clock {
 
     private final ShareStalls stalls = new ShareStalls(
             new StatusSource("workers", () -> state, () -> ownJobs),
-            (partitions, unused) -> {
+            (partitions, _) -> {
                 searches++;
                 return CompletableFuture.completedFuture(found);
             },

@@ -45,7 +45,7 @@ class ImplicitAbortsTest {
                 }
             });
             core.begin(transaction);
-            var unused = transaction.send(new ProducerRecord<>("out", "a"));
+            var _ = transaction.send(new ProducerRecord<>("out", "a"));
 
             assertThat(transaction.commit().action()).contains(Action.ABORT_AND_REPLAY);
             assertThat(client.transactionAborted()).isTrue();

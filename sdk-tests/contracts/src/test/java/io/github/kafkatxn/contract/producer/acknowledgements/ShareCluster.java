@@ -208,7 +208,7 @@ final class ShareCluster implements AutoCloseable {
 
     static void send(Transaction<String, String> transaction, TopicPartition to, String value) {
         // The commit fails if the record was not sent.
-        var unused = transaction.send(new ProducerRecord<>(to.topic(), to.partition(), null, value));
+        var _ = transaction.send(new ProducerRecord<>(to.topic(), to.partition(), null, value));
     }
 
     /** {@return the committed values of {@code out}} */

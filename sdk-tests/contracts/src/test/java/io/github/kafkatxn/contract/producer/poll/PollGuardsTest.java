@@ -268,7 +268,7 @@ class PollGuardsTest extends PollFixture {
         try (var transaction = payer.begin()) {
             for (var order : payer.awaitRecords(transaction)) {
                 boolean bad = asks && order.headers().lastHeader(header) != null;
-                var unused = transaction.send(new ProducerRecord<>("payments", bad ? "letter" : order.value()));
+                var _ = transaction.send(new ProducerRecord<>("payments", bad ? "letter" : order.value()));
             }
             assertThat(transaction.poll(payer.consumer, Duration.ZERO)).isEmpty();
 

@@ -103,7 +103,7 @@ class PollRenewalTest extends PollFixture {
 
         try (var transaction = payer.begin()) {
             assertThat(transaction.poll(payer.consumer, POLL)).isEmpty();
-            var unused = transaction.send(new ProducerRecord<>("payments", "never committed"));
+            var _ = transaction.send(new ProducerRecord<>("payments", "never committed"));
         }
 
         payer.assertPays("a");

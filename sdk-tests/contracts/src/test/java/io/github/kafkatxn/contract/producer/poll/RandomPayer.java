@@ -398,6 +398,6 @@ final class RandomPayer {
             Consumer<String, String> consumer = consumers.remove(0);
             Closing.quietly(() -> consumer.close(options), "consumer");
         }
-        var unused = producer.close(Duration.ofSeconds(1));
+        var _ = producer.close(Duration.ofSeconds(1));
     }
 }

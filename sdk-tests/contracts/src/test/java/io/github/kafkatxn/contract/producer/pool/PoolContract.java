@@ -109,7 +109,7 @@ public abstract class PoolContract extends ProducerFixture {
         TransactionPool<byte[], byte[]> pool = pool(settings(), 1, ByteArraySerializer::new);
         byte[] value = {'a'};
 
-        var unused = pool.run(LONG, batch -> {
+        var _ = pool.run(LONG, batch -> {
             batch.send(new ProducerRecord<>(out, value));
             value[0] = 'b';
             batch.send(new ProducerRecord<>(out, value));
@@ -155,7 +155,7 @@ public abstract class PoolContract extends ProducerFixture {
     void rejectsRecordsAfterTheCodeHasReturned() {
         String out = topic("out");
         List<Batch<String, String>> batches = new ArrayList<>();
-        var unused = pool(1).run(LONG, batches::add);
+        var _ = pool(1).run(LONG, batches::add);
 
         assertThatIllegalStateException()
                 .isThrownBy(() -> batches.get(0).send(new ProducerRecord<>(out, "late")))

@@ -153,7 +153,7 @@ final class FaultBuilder extends SelectionBuilder<Fault> implements Fault {
 
     @Override
     public FaultRule answerAsOfNow() {
-        var unused = requestFilter()
+        var _ = requestFilter()
                 .format()
                 .filter(format -> METADATA_KEYS.contains(format.key()))
                 .orElseThrow(() -> {
