@@ -28,12 +28,11 @@ final class Json {
     }
 
     private static @Nullable Object plain(@Nullable Object value) {
-        if (value instanceof Json object) {
-            return object.fields;
-        }
-        if (value instanceof List<?> list) {
-            return list.stream().map(Json::plain).toList();
-        }
-        return value instanceof Instant ? value.toString() : value;
+        return switch (value) {
+            case Json object -> object.fields;
+            case List<?> list -> list.stream().map(Json::plain).toList();
+            case Instant time -> time.toString();
+            case null, default -> value;
+        };
     }
 }

@@ -69,27 +69,26 @@ final class LetterViews {
      * @param ignored the reason for each parameter that had no effect
      */
     static Object withIgnored(Object answer, Map<String, String> ignored) {
-        if (answer instanceof Listing page) {
-            return new Listing(page.letters(), page.next(), page.problems(), page.hints(), ignored);
-        }
-        if (answer instanceof Counts counts) {
-            return new Count(
-                    counts.total(),
-                    counts.byException(),
-                    counts.problems(),
-                    counts.byInputTopic(),
-                    counts.hints(),
-                    ignored);
-        }
-        if (answer instanceof List<?> letters) {
-            return letters.stream().map(letter -> withIgnored(letter, ignored)).toList();
-        }
-        if (answer instanceof Map<?, ?> fields && !ignored.isEmpty()) {
-            Map<Object, @Nullable Object> all = new LinkedHashMap<>(fields);
-            all.put("ignored", ignored);
-            return all;
-        }
-        return answer;
+        return switch (answer) {
+            case Listing page -> new Listing(page.letters(), page.next(), page.problems(), page.hints(), ignored);
+            case Counts counts ->
+                new Count(
+                        counts.total(),
+                        counts.byException(),
+                        counts.problems(),
+                        counts.byInputTopic(),
+                        counts.hints(),
+                        ignored);
+            case List<?> letters ->
+                letters.stream().map(letter -> withIgnored(letter, ignored)).toList();
+            case Map<?, ?> fields
+            when !ignored.isEmpty() -> {
+                Map<Object, @Nullable Object> all = new LinkedHashMap<>(fields);
+                all.put("ignored", ignored);
+                yield all;
+            }
+            default -> answer;
+        };
     }
 
     /** The partition and the offset are those in the dead-letter topic. Only binary content has an encoding. */
