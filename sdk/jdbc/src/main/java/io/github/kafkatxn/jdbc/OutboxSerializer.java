@@ -29,10 +29,7 @@ final class OutboxSerializer implements AutoCloseable {
     private final Hooks hooks;
     private final @Nullable ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
 
-    /**
-     * The serdes of a topic and their lock. Before Java 24, {@code synchronized} would pin a virtual thread while a
-     * serializer waits.
-     */
+    /** The serdes of a topic and their lock. {@link #closeUnlockedSerdes} needs {@link Lock#tryLock()}. */
     private record LockedSerdes(TopicSerdes serdes, Lock lock) {
         int extraTopics() {
             return Math.max(0, serdes.size() - 1);

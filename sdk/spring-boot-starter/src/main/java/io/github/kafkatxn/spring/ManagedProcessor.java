@@ -20,8 +20,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -46,10 +44,7 @@ public final class ManagedProcessor {
     private volatile StatusTracker tracker = new StatusTracker();
     private volatile @Nullable Processor processor;
     private volatile @Nullable Thread preparation;
-
-    /** Before Java 24, {@code synchronized} would pin the virtual thread of a web request during a restart. */
-    private final Lock lock = new ReentrantLock();
-
+    private final Object lock = new Object();
     private volatile boolean contextRunning;
 
     /** The processor was started, and is not paused. */
@@ -172,12 +167,12 @@ public final class ManagedProcessor {
      * @throws IllegalStateException if the processor is stopped or has failed
      */
     public void pause() {
-        locked(() -> {
+        synchronized (lock) {
             requireStarted().pause();
             LOG.info("{}: pausing the processor", name);
             tracker.setPaused(true);
             shouldRun = false;
-        });
+        }
     }
 
     /**
@@ -186,14 +181,14 @@ public final class ManagedProcessor {
      * @throws IllegalStateException if the processor is stopped or has failed
      */
     public void resume() {
-        locked(() -> {
+        synchronized (lock) {
             requireStarted().resume();
             if (state() == State.PAUSED) {
                 LOG.info("{}: resuming the processor", name);
                 shouldRun = true;
                 tracker.setPaused(false);
             }
-        });
+        }
     }
 
     /**
@@ -204,10 +199,10 @@ public final class ManagedProcessor {
      * @throws IllegalArgumentException if the processor does not read such a topic
      */
     public void pause(String topic) {
-        locked(() -> {
+        synchronized (lock) {
             requireConsumerGroup("which cannot pause one topic").pause(topic);
             LOG.info("{}: pausing the topic {}", name, topic);
-        });
+        }
     }
 
     /**
@@ -218,10 +213,10 @@ public final class ManagedProcessor {
      * @throws IllegalArgumentException if the processor does not read such a topic
      */
     public void resume(String topic) {
-        locked(() -> {
+        synchronized (lock) {
             requireConsumerGroup("which cannot pause one topic").resume(topic);
             LOG.info("{}: resuming the topic {}", name, topic);
-        });
+        }
     }
 
     /**
@@ -244,7 +239,7 @@ public final class ManagedProcessor {
      * @throws IllegalArgumentException if a setting is not valid; the old processor then continues
      */
     public void restart() {
-        locked(() -> {
+        synchronized (lock) {
             if (!contextRunning) {
                 throw contextNotRunning();
             }
@@ -255,7 +250,7 @@ public final class ManagedProcessor {
             } catch (CompletionException e) {
                 throw e.getCause() instanceof RuntimeException cause ? cause : e;
             }
-        });
+        }
     }
 
     /** The threads of a processor inherit the daemon flag and the class loader of the thread that starts them. */
@@ -384,29 +379,20 @@ public final class ManagedProcessor {
     }
 
     void contextStarted() {
-        locked(() -> {
+        synchronized (lock) {
             contextRunning = true;
             // Spring stops a cached test context and starts it again, but does not repeat its ApplicationRunners.
             if (properties.autoStartup() || shouldRun) {
                 restart();
             }
-        });
+        }
     }
 
     void contextStopped() {
-        locked(() -> {
+        synchronized (lock) {
             contextRunning = false;
             stop();
             tracker.setPaused(false);
-        });
-    }
-
-    private void locked(Runnable change) {
-        lock.lock();
-        try {
-            change.run();
-        } finally {
-            lock.unlock();
         }
     }
 
