@@ -2,7 +2,6 @@ package io.github.kafkatxn.cli;
 
 import io.github.kafkatxn.internal.failure.Causes;
 import java.io.PrintWriter;
-import java.util.List;
 import java.util.Objects;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -73,8 +72,7 @@ public final class KafkaTxnCommand {
                         if (CommandLine.printHelpIfRequested(parsed)) {
                             return Exit.OK;
                         }
-                        List<CommandLine> path = parsed.asCommandLineList();
-                        CommandLine last = path.get(path.size() - 1);
+                        CommandLine last = parsed.asCommandLineList().getLast();
                         if (last.getCommand() instanceof GroupCommand command) {
                             return execute(command, terminal);
                         }

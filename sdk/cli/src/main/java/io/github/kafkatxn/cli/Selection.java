@@ -137,7 +137,7 @@ final class Selection {
         if (value == null) {
             return null;
         }
-        String text = spec.findOption(flag).originalStringValues().get(0).strip();
+        String text = spec.findOption(flag).originalStringValues().getFirst().strip();
         return new TypedTime(text, value, TypedTime.parse(text, value).doubt());
     }
 

@@ -35,9 +35,9 @@ final class ShowCommand extends LetterCommand {
                                 + " deleted, or belong to another group");
             }
         } else if (json) {
-            LetterJson.of(page.letters().get(0)).print(terminal);
+            LetterJson.of(page.letters().getFirst()).print(terminal);
         } else {
-            print(page.letters().get(0), terminal);
+            print(page.letters().getFirst(), terminal);
         }
         return finish(terminal, page.problems(), page.hints());
     }

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.TreeSet;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,7 @@ final class HeldTopics {
     private record Hold(long id, KafkaException reason) {}
 
     /** In the order of their next retries. */
-    private final Map<String, Hold> holds = new LinkedHashMap<>();
+    private final SequencedMap<String, Hold> holds = new LinkedHashMap<>();
 
     private @Nullable String retried;
 
@@ -38,15 +39,14 @@ final class HeldTopics {
             retryAt = now + Math.max(SHORTEST_PAUSE.toNanos(), PAUSE_FACTOR * spent);
             retried = null;
         }
-        Hold before = holds.remove(topic);
-        holds.put(topic, new Hold(id, reason));
+        Hold before = holds.putLast(topic, new Hold(id, reason));
         return before == null || before.id() != id;
     }
 
     /** Starts a retry if one is due. */
     synchronized void retryIfDue(long now) {
         if (retried == null && !holds.isEmpty() && now - retryAt >= 0) {
-            retried = holds.keySet().iterator().next();
+            retried = holds.sequencedKeySet().getFirst();
             retryAt = now;
         }
     }

@@ -49,7 +49,7 @@ final class OutboxBacklog {
         try {
             latest = schema.inTransaction(
                             sql -> sql.query("SELECT COUNT(*), MIN(id), MAX(id) FROM #outbox", this::read))
-                    .get(0);
+                    .getFirst();
         } catch (SQLException | RuntimeException e) {
             latest = UNKNOWN;
             LOG.debug("{}: could not count the rows of {}", name, schema.table("outbox"), e);

@@ -59,7 +59,7 @@ final class OutboxScan {
         List<Row> rows = !held.isEmpty() && index.exists(sql, now)
                 ? measure(sql, index.oldest(sql, count, held))
                 : read(sql, full ? Long.MIN_VALUE : floor - OVERLAP, count, held);
-        long first = rows.isEmpty() ? Long.MAX_VALUE : rows.get(0).id();
+        long first = rows.isEmpty() ? Long.MAX_VALUE : rows.getFirst().id();
         if (first < floor) {
             settled.reset();
             return oldest(sql, limit, held, now);

@@ -109,7 +109,7 @@ final class OutboxSchema {
         // MySQL Connector/J does not notice a USE statement, so only the server knows.
         return sql.isMySql()
                 ? sql.query("SELECT COALESCE(SCHEMA(), '')", row -> row.getString(1))
-                        .get(0)
+                        .getFirst()
                 : sql.connection().getCatalog() + "." + sql.connection().getSchema();
     }
 
@@ -126,7 +126,7 @@ final class OutboxSchema {
     }
 
     private String prefixIn(List<String> schema) {
-        return schema.isEmpty() ? database.tablePrefix : schema.get(0) + "." + database.tablePrefix;
+        return schema.isEmpty() ? database.tablePrefix : schema.getFirst() + "." + database.tablePrefix;
     }
 
     /** {@return the quoted schema in which this connection finds the table, if the database names it} */

@@ -96,7 +96,7 @@ final class OutboxTables {
             createRelayRow();
             return relayRow();
         }
-        String known = outboxOf(rows.get(0).transactionalId());
+        String known = outboxOf(rows.getFirst().transactionalId());
         if (!known.equals(name)) {
             throw new OtherOwnerException(
                     known,
@@ -109,8 +109,8 @@ final class OutboxTables {
                             + ", and run the statement again. If you have not renamed it, use the name "
                             + known + ", or give this outbox another table prefix");
         }
-        warnIfCommitsWereLost(rows.get(0).heartbeat());
-        return rows.get(0);
+        warnIfCommitsWereLost(rows.getFirst().heartbeat());
+        return rows.getFirst();
     }
 
     private void warnIfCommitsWereLost(long storedHeartbeat) {
@@ -245,7 +245,7 @@ final class OutboxTables {
                 return Optional.empty();
             }
             // A result that contains the last heartbeat also lacks the rows that this relay has deleted.
-            boolean current = rows.get(0).heartbeat() == heartbeat;
+            boolean current = rows.getFirst().heartbeat() == heartbeat;
             SortedMap<Long, ProducerRecord<byte[], byte[]>> records = new TreeMap<>();
             rows.forEach(row -> records.put(row.id(), RecordCodec.decode(row.content(), table(), row.id())));
             OutboxBatch batch = new OutboxBatch(UUID.randomUUID().toString(), Sql.list(records.keySet()), offset);

@@ -166,7 +166,7 @@ final class RelayTransactions {
         if (!independentTopics || !sendFailures.blamesRow(transaction, error, records)) {
             throw reason;
         }
-        hold(records.values().iterator().next().topic(), records.firstKey(), reason);
+        hold(records.firstEntry().getValue().topic(), records.firstKey(), reason);
         return OptionalLong.empty();
     }
 

@@ -61,14 +61,14 @@ final class SettledIds {
         }
         String table = sql.tablePrefix() + "outbox";
         List<Long> nextId = sql.query(LAST_ID, row -> row.getLong(1) + 1, highestInBatch, table);
-        if (nextId.isEmpty() || nextId.get(0) < nextBound) {
+        if (nextId.isEmpty() || nextId.getFirst() < nextBound) {
             reset();
             return;
         }
         List<String> writers = sql.query(WRITERS, row -> row.getString(1), PREPARED, table);
         if (!writers.contains(PREPARED) && Collections.disjoint(writers, awaited)) {
-            bound = writers.isEmpty() ? nextId.get(0) : nextBound;
-            nextBound = nextId.get(0);
+            bound = writers.isEmpty() ? nextId.getFirst() : nextBound;
+            nextBound = nextId.getFirst();
             awaited = writers;
         }
     }

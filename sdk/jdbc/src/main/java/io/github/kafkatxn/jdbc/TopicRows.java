@@ -43,7 +43,7 @@ record TopicRows(String group, String topicId, String topic) {
         String count = "SELECT COUNT(*) FROM #outputs WHERE group_id = ? AND topic_id = ?";
         Map<String, Long> outputs = new TreeMap<>();
         for (String id : sql.query(others, row -> row.getString(1), group, topic, topicId)) {
-            outputs.put(id, sql.query(count, row -> row.getLong(1), group, id).get(0));
+            outputs.put(id, sql.query(count, row -> row.getLong(1), group, id).getFirst());
         }
         return outputs;
     }

@@ -84,8 +84,8 @@ final class DeadLettersEndpoint {
                         "replayed only " + handled.count() + " of " + letters.size() + " dead letters. "
                                 + (problems.isEmpty()
                                         ? "Another call may have handled the others"
-                                        : "Dead letter " + problems.get(0).id() + ": "
-                                                + problems.get(0).reason()));
+                                        : "Dead letter " + problems.getFirst().id() + ": "
+                                                + problems.getFirst().reason()));
             }
             return ok(letters.stream().map(views::brief).toList());
         });

@@ -77,7 +77,8 @@ final class RecordTenant {
             return false;
         }
         Set<@Nullable Object> own = sampleTargets();
-        Executor withoutInheritedValues = task -> new Thread(null, task, "kafka-txn-routing", 0, false).start();
+        Executor withoutInheritedValues =
+                Thread.ofPlatform().name("kafka-txn-routing").inheritInheritableThreadLocals(false)::start;
         Set<@Nullable Object> ofNewThread = CompletableFuture.supplyAsync(this::sampleTargets, withoutInheritedValues)
                 .exceptionally(noDefaultTarget -> new HashSet<>())
                 .join();

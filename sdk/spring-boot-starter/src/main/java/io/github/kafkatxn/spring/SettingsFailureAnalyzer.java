@@ -26,9 +26,9 @@ final class SettingsFailureAnalyzer implements FailureAnalyzer {
             return null;
         }
         return new FailureAnalysis(
-                chain.get(0).getMessage(),
+                chain.getFirst().getMessage(),
                 "Correct this setting in your properties. If it belongs to a processor, it can also be in the ProcessorDefinition bean. To see the stack trace, start with --debug.",
-                chain.get(0));
+                chain.getFirst());
     }
 
     /** {@return whether the starter has thrown the exception, with no code of the application above or below it} */

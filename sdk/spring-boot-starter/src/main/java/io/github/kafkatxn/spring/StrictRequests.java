@@ -91,7 +91,7 @@ record StrictRequests(EndpointId id, String route) implements OperationInvokerAd
                 .toList();
         if (!empty.isEmpty()) {
             String message = (empty.size() == 1
-                            ? "the field " + empty.get(0) + " is"
+                            ? "the field " + empty.getFirst() + " is"
                             : "the fields " + String.join(", ", empty) + " are")
                     + " null, so nothing was changed. Give each field a value, or omit it";
             throw new InvalidEndpointRequestException(message, message);

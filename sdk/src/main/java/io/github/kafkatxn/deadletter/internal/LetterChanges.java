@@ -270,9 +270,9 @@ public final class LetterChanges implements AutoCloseable {
             }
         } else if (error.recordLevel() && !copies.isEmpty()) {
             problems.ofLetter(
-                    ids.get(0),
+                    ids.getFirst(),
                     Reason.NOT_SENT,
-                    "the dead letter cannot be sent to " + copies.get(0).topic() + ": " + error.cause());
+                    "the dead letter cannot be sent to " + copies.getFirst().topic() + ": " + error.cause());
         } else {
             throw LetterFailures.ofTransaction(error, 0);
         }
