@@ -168,6 +168,19 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
     /**
      * {@return a transform}
      *
+     * <p>With the Spring Boot starter, the argument of {@code of} decides which code joins the transaction of a record:
+     *
+     * <ul>
+     *   <li>For the bean {@code Database}, the repositories of the primary {@code DataSource} join. That
+     *       {@code DataSource} may be a wrapper, for example for tracing.
+     *   <li>For the {@code DataSource} of a {@code JdbcTransactionManager} or {@code JpaTransactionManager} bean, or a
+     *       {@code TransactionAwareDataSourceProxy} for it, the repositories of this {@code DataSource} join.
+     *   <li>For a {@code DataSource} bean, {@code JdbcTemplate} joins if the application has no transaction manager, or
+     *       only one for Kafka.
+     *   <li>With any other {@code DataSource} or wrapper, the processor stops before it applies a record. This applies
+     *       to every processor in the JVM while the application context is open.
+     * </ul>
+     *
      * @param database the database; each lane uses up to {@code parallelism + 1} connections
      * @param handler the application's code
      * @param <K> key type of the input

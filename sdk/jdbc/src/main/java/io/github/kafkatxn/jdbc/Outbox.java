@@ -114,6 +114,9 @@ public final class Outbox implements AutoCloseable {
      * has such a table, a call just after the start waits up to 10 seconds for the relay to find its own. The first
      * calls also wait up to 2 seconds until the outbox has connected to its database.
      *
+     * <p>The outbox refuses records while a relay of another Kafka cluster runs on its table. To notice that, its own
+     * relay must be started, and reach its brokers.
+     *
      * @param connection the open transaction of the application
      * @param topic the topic to write to
      * @param key the key, or null

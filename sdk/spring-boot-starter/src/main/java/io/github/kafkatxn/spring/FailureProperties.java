@@ -38,9 +38,11 @@ public final class FailureProperties {
     /**
      * The properties {@code backoff.*}; see {@link ProcessorBuilder#backoff}.
      *
-     * @param initial Wait after the first failed attempt of a record.
-     * @param multiplier Factor by which each further wait grows, at least 1.
-     * @param max Longest wait.
+     * @param initial Wait after the first failed attempt of a record. Defaults to 10ms if you set another backoff
+     *     property.
+     * @param multiplier Factor by which each further wait grows, at least 1. Defaults to 2 if you set another backoff
+     *     property.
+     * @param max Longest wait. Defaults to 1d if you set another backoff property.
      */
     @ConfigurationPropertiesSource
     public record Backoff(

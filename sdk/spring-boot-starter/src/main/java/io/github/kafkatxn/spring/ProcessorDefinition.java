@@ -30,6 +30,10 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
  * <p>Such a listener must catch and log its exceptions. If it throws, Hibernate skips the listeners of the other
  * records, usually without a warning. The records are still applied, and their outputs are sent. The log may report a
  * failed attempt or a dead letter, but no dead letter is written.
+ *
+ * <p>With a routing {@code DataSource}, a {@code readOnly} method in a {@code JdbcTransform} may choose a replica, but
+ * reads the default target. The target of all threads may change at any time, as in a switchover; an open transaction
+ * finishes on its former target.
  */
 @FunctionalInterface
 public interface ProcessorDefinition {

@@ -45,7 +45,8 @@ import org.springframework.boot.convert.DurationUnit;
  * @param atLeastOnce Whether a share group accepts brokers that cannot acknowledge records in a transaction. The value
  *     false does not undo atLeastOnce() in the definition.
  * @param maxDeliveries Delivery at which a record of a share group becomes a dead letter. Defaults to 5.
- * @param clientProperties Kafka properties of all clients and serdes.
+ * @param clientProperties Kafka properties of all clients and serdes. Write their names with dots, and a list as one
+ *     text with commas.
  * @param consumerProperties Kafka properties of the consumers.
  * @param producerProperties Kafka properties of the producers.
  * @param otherGroups Groups that apply the same topics to the same database, and are not former ids of this processor.
@@ -55,7 +56,8 @@ import org.springframework.boot.convert.DurationUnit;
  *     aborted ones. For brokers that forbid settings of a group.
  * @param maxDeadLettersInARow Number of dead letters of a topic without a success between them, after which failing
  *     records wait. By default there is no limit.
- * @param retryTopics Steps for records that have used their attempts, after those of the definition.
+ * @param retryTopics Steps for records that have used their attempts, after those of the definition. Each step has a
+ *     name and a delay.
  * @param backoff Waits between the attempts of a record. By default they grow from 10ms to 1s.
  * @param copyHeaders Headers that each output receives from its input, in addition to those of the definition.
  * @param deadLetters Settings for replays and discards.
