@@ -170,6 +170,29 @@ public final class ClusterSettings {
         /**
          * Sets a broker property for all nodes, such as {@code auto.create.topics.enable}.
          *
+         * <p>These defaults are smaller than those of Apache Kafka 4.4.0, so that tests run faster:
+         *
+         * <ul>
+         *   <li>{@code group.initial.rebalance.delay.ms}: 0 instead of 3000
+         *   <li>{@code group.min.session.timeout.ms}: 100 instead of 6000
+         *   <li>{@code group.consumer.heartbeat.interval.ms} and {@code group.share.heartbeat.interval.ms}: 100 instead
+         *       of 5000
+         *   <li>{@code transaction.abort.timed.out.transaction.cleanup.interval.ms}: 100 instead of 10000
+         *   <li>{@code offsets.topic.num.partitions}, {@code transaction.state.log.num.partitions} and
+         *       {@code share.coordinator.state.topic.num.partitions}: 5 instead of 50
+         * </ul>
+         *
+         * <p>The cluster does not have the following properties, which are listed with Kafka's defaults. It computes
+         * assignments at once, and accepts settings of a group that Kafka rejects as too short.
+         *
+         * <ul>
+         *   <li>{@code group.consumer.assignment.interval.ms} and {@code group.share.assignment.interval.ms}: 1000
+         *   <li>{@code group.consumer.min.heartbeat.interval.ms} and {@code group.share.min.heartbeat.interval.ms}:
+         *       5000
+         *   <li>{@code group.consumer.min.session.timeout.ms} and {@code group.share.min.session.timeout.ms}: 45000
+         *   <li>{@code group.share.min.record.lock.duration.ms}: 15000
+         * </ul>
+         *
          * @param name the name; properties that would have no effect are not allowed
          * @param value the value
          * @return this

@@ -116,6 +116,9 @@ public interface Fault extends Selection<Fault> {
      * The response is lost: the node handles the request, but does not respond. The connection stays open, but the node
      * never responds on it again. With EndTxn, the producer cannot know whether its transaction was committed.
      *
+     * <p>The client waits for its {@code request.timeout.ms}. So a producer of the SDK asks again only after 15 s,
+     * whatever its {@code callTimeout} is.
+     *
      * @return the rule
      */
     FaultRule dropAfterHandling();

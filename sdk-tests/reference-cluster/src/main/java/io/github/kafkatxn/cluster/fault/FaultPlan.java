@@ -58,6 +58,9 @@ public interface FaultPlan {
      * One hit is enough, also with {@code times(n)}. Ignores removed rules, and rules that only
      * {@linkplain Fault#observe() observe}. Also fails if code that the test gave to a rule has thrown an exception.
      * Reports both as an {@link AssertionError}.
+     *
+     * <p>Say you plan a fault for {@code ADD_OFFSETS_TO_TXN}. With transaction version 2, the default, producers of
+     * kafka-clients 4.0 and later do not send that request, so your code would pass untested.
      */
     void verifyUsed();
 }

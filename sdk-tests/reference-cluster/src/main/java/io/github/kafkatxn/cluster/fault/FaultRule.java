@@ -22,6 +22,10 @@ public interface FaultRule {
      */
     void release();
 
-    /** Ends the fault and releases everything that this rule holds. Does nothing if the rule is already removed. */
+    /**
+     * Ends the fault and releases everything that this rule holds. Does nothing if the rule is already removed.
+     *
+     * <p>{@link FaultPlan#verifyUsed()} does not check a removed rule, so call {@link #awaitHit()} first.
+     */
     void remove();
 }

@@ -21,6 +21,12 @@ import java.time.Duration;
  * <p>To delay, repeat or lose a single marker, use {@link FaultPlan#on(io.github.kafkatxn.cluster.fault.ApiKey)} with
  * {@code WRITE_TXN_MARKERS}. The markers for one node share a connection and stay in order there. To reorder the
  * markers of two transactions, hold the first transaction with {@link #holdBeforeMarkers()}. Not thread-safe.
+ *
+ * <p>To skip a marker, as Apache Kafka does with KAFKA-20734, call
+ * {@code on(ApiKey.WRITE_TXN_MARKERS).topic(name).answerWith(Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT)}. The coordinator
+ * gives up that marker, and completes the transaction. To test a broker without WriteTxnMarkers v2, call
+ * {@code maxVersion(node, ApiKey.WRITE_TXN_MARKERS, 1)} of {@code ClusterSettings.builder()}.
+ * {@code cluster.state().markers(partition)} returns the markers of a partition.
  */
 public interface TransactionFault {
 
