@@ -15,7 +15,21 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.*;
 import org.awaitility.Awaitility;
 
-/** Writes a sample of failed records and offset metadata with the jars on the class path. Argument: a new folder. */
+/**
+ * Writes a sample of failed records and offset metadata, such as {@code 64c48f67}, with the jars on the class path. Run
+ * {@code java -cp CLASS_PATH WriteFailedRecords.java FOLDER}, with a new folder. The class path needs the released
+ * {@code kafka-txn-sdk} and {@code kafka-txn-test} with their dependencies, and Awaitility.
+ *
+ * <p>The sample is the archive of a cluster with three groups, which {@code ReleasedFailedRecordsTest} reads:
+ *
+ * <ul>
+ *   <li>{@code shop} has an open retry and a replay in {@code retry}. It has three dead letters in {@code dead}, of
+ *       which {@code dead-state} marks one as replayed and one as discarded.
+ *   <li>{@code latest} has an offset with {@code kafkatxn.first-start.v1=2} for one of the two partitions of
+ *       {@code clicks}.
+ *   <li>{@code marked} has an offset with {@code kafkatxn.commit.v1} for {@code views}.
+ * </ul>
+ */
 public class WriteFailedRecords {
     static final long TIME = 1_700_000_000_000L;
 

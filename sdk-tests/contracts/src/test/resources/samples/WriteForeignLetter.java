@@ -7,7 +7,20 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.*;
 import org.awaitility.Awaitility;
 
-/** Writes a sample with the letter of a misplaced replay, with the jars on the class path. Argument: a new folder. */
+/**
+ * Writes a sample with the dead letter of a misplaced replay, such as {@code foreign-letter-1}, with the jars on the
+ * class path. Run {@code java -cp CLASS_PATH WriteForeignLetter.java FOLDER}, with a new folder. The class path needs
+ * the released {@code kafka-txn-sdk} and {@code kafka-txn-test} with their dependencies, and Awaitility.
+ *
+ * <p>The sample is the archive of a cluster whose group {@code shop} reads the pattern {@code orders-.+}.
+ * {@code StoredForeignLetterTest} reads it. The topic {@code dead} has three dead letters:
+ *
+ * <ul>
+ *   <li>Offset 0 is that of a record in {@code orders-a}; it was replayed into the input {@code orders-b} by mistake.
+ *   <li>Offset 1 is that of this replay, with the header {@code kafkatxn.dead-letter.foreign}.
+ *   <li>Offset 2 is that of an ordinary record in {@code orders-b}.
+ * </ul>
+ */
 public class WriteForeignLetter {
     static final Duration TIMEOUT = Duration.ofMinutes(1);
 

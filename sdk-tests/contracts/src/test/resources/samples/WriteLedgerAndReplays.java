@@ -8,7 +8,21 @@ import java.util.*;
 import org.apache.kafka.common.serialization.*;
 import org.awaitility.Awaitility;
 
-/** Writes a sample of a ledger, replays and blamed retries with the jars on the class path. Argument: a new folder. */
+/**
+ * Writes a sample of a ledger, replays and blamed retries, such as {@code 239357a2}, with the jars on the class path.
+ * Run {@code java -cp CLASS_PATH WriteLedgerAndReplays.java FOLDER}, with a new folder. The class path needs the
+ * released {@code kafka-txn-sdk} and {@code kafka-txn-test} with their dependencies, and Awaitility.
+ *
+ * <p>The sample is the archive of a cluster with two groups, which {@code ReleasedLedgerAndReplaysTest} reads:
+ *
+ * <ul>
+ *   <li>The share group {@code workers} has four records in {@code jobs}: one is acknowledged, one is a dead letter
+ *       whose replay waits in {@code jobs-replay}, one has a committed claim in {@code ledger-jobs} but no
+ *       acknowledgement, and one is new.
+ *   <li>{@code shop} has three open retries in {@code orders-retry}, each with the header {@code own-failure} for an
+ *       {@code IllegalStateException}.
+ * </ul>
+ */
 public class WriteLedgerAndReplays {
     static final Duration TIMEOUT = Duration.ofMinutes(1);
 

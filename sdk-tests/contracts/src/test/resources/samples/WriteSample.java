@@ -14,7 +14,25 @@ import org.apache.kafka.common.serialization.*;
 import org.awaitility.Awaitility;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Writes a sample with the jars on the class path. Arguments: a new folder, and the URL of an empty PostgreSQL. */
+/**
+ * Writes a sample of the tables and the outbox, such as {@code 6af203d5}, with the jars on the class path. Run
+ * {@code java -cp CLASS_PATH WriteSample.java FOLDER JDBC_URL}, with a new folder and an empty PostgreSQL. The class
+ * path needs the released {@code kafka-txn-jdbc} and {@code kafka-txn-test} with their dependencies, Awaitility and
+ * PostgreSQL's driver.
+ *
+ * <ul>
+ *   <li>{@code *.sql}: the statements with which that version creates its tables.
+ *   <li>{@code positions.tsv}, {@code outputs.tsv}: five applied orders; the outputs of three orders and one dead
+ *       letter wait for Kafka.
+ *   <li>{@code outbox.tsv}, {@code relay.tsv}: five rows; Kafka has committed the batch with the first two, but the
+ *       relay has not deleted them.
+ *   <li>{@code kafka-txn-cluster.data}: the archive of the cluster, with the position records of the outbox. In
+ *       {@code 6af203d5}, it has format 2.
+ * </ul>
+ *
+ * <p>The {@code .tsv} files contain the rows as PostgreSQL has returned them. {@code DatabaseContract},
+ * {@code ReleasedDataTest} and {@code DamagedDataTest} read the sample.
+ */
 public class WriteSample {
     static final long TIME = 1_700_000_000_000L;
     static final PGSimpleDataSource SOURCE = new PGSimpleDataSource();

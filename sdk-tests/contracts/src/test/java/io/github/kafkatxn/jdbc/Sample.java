@@ -17,7 +17,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 
-/** The tables and the cluster that a released version has left behind. {@code samples/README.md} describes them. */
+/**
+ * The tables and the cluster that a released version has left behind. {@code samples/WriteSample.java} describes them.
+ */
 @SuppressWarnings("NullAway")
 final class Sample {
     static final String ARCHIVE = "kafka-txn-cluster.data";

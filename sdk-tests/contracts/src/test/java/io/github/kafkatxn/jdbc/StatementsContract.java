@@ -154,6 +154,10 @@ abstract class StatementsContract {
         assertThat(run(moved::formerIds)).isEmpty();
     }
 
+    /**
+     * The sample has the rows of {@code kafka_txn_positions} after the group {@code bank} has moved from the topic id
+     * {@code old} to {@code new}: the marked position, the row of the accepted move, and a new position.
+     */
     @Test
     void aTopicThatTheGroupHasLeftStopsItAlsoInAPartitionWithoutARow() throws Exception {
         insertPositions("moved-topic-1");
@@ -166,6 +170,10 @@ abstract class StatementsContract {
         assertThat(run(new TopicRows("bank", "new", "transfers")::formerIds)).isEmpty();
     }
 
+    /**
+     * The sample has the rows of {@code kafka_txn_positions} after the group {@code bank-2} has taken the position of
+     * {@code bank}: the marked row, and the position.
+     */
     @Test
     void aTopicThatWasHandedOverStopsTheFormerGroupAlsoInAPartitionWithoutARow() throws Exception {
         insertPositions("renamed-group-1");

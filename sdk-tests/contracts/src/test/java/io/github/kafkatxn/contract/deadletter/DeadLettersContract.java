@@ -468,7 +468,12 @@ abstract class DeadLettersContract extends KafkaFixture {
         assertThat(topics.retried()).containsExactly("waiting", "recent", "unclear");
     }
 
-    /** {@code samples/README.md} describes the sample. */
+    /**
+     * The sample has the records of a state topic as compaction leaves them: on each line a key, and its value in
+     * quotes. Of the 4,100 dead letters of partition 0, the offsets 3, 4095 and 4098 remain, 5 and 4097 are discarded,
+     * and the others are replayed. Partition 1 has 3 dead letters, and the group of an earlier program had committed
+     * offset 2 there.
+     */
     @Test
     void theStateInFormat1StaysReadable() throws IOException {
         LetterTopics topics = topics(2);

@@ -18,7 +18,10 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** This version recognises the stored letter of a misplaced record. {@code samples/README.md} describes the sample. */
+/**
+ * This version recognises the stored dead letter of a misplaced record. {@code samples/WriteForeignLetter.java}
+ * describes the sample.
+ */
 class StoredForeignLetterTest {
     private static final String ARCHIVE = "kafka-txn-cluster.data";
 

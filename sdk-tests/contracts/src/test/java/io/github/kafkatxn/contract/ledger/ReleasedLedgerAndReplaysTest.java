@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * This version continues with the ledger, the replay topic and the blamed retries that the commit 239357a2 has written.
- * {@code samples/README.md} describes them.
+ * {@code samples/WriteLedgerAndReplays.java} describes them.
  */
 class ReleasedLedgerAndReplaysTest {
     private static final String ARCHIVE = "kafka-txn-cluster.data";

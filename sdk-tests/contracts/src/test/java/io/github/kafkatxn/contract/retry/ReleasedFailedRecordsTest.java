@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * This version continues with the retry records, dead letters, state topic and offset metadata that the commit 64c48f67
- * has written. {@code samples/README.md} describes them.
+ * has written. {@code samples/WriteFailedRecords.java} describes them.
  */
 class ReleasedFailedRecordsTest {
     private static final String ARCHIVE = "kafka-txn-cluster.data";
