@@ -156,6 +156,10 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
      * with {@code SELECT ... FOR UPDATE} instead. Giving the connection pool that level also avoids the second run. The
      * processor stops if the repeated record also has a method with another level, or SQL outside of its methods.
      *
+     * <p>The call of such a method throws an exception to start the second run. That run does not count as an attempt,
+     * and a {@code catch} cannot prevent it. None of this concerns a method whose transaction has another connection,
+     * such as one of another database.
+     *
      * @param dataSource a connection pool; each lane uses up to {@code parallelism + 1} connections
      * @param handler the application's code
      * @param <K> key type of the input
@@ -199,6 +203,11 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
      *
      * <p>Without it, a {@code SET LOCAL}, a Hibernate filter or {@code Session.setDefaultReadOnly} also remains active
      * for later records.
+     *
+     * <p>With the starter, also use it for a method with {@code REQUIRES_NEW}, {@code NOT_SUPPORTED}, or the
+     * transaction manager of another {@code DataSource}. Without it, such a call works only for the first record of a
+     * transaction. For a later record it throws an exception. The processor then repeats the records, and for 30 s
+     * gives each one a transaction of its own.
      */
     public JdbcTransform<K, V> withTransactionPerRecord() {
         return new JdbcTransform<>(database, handler, false);
