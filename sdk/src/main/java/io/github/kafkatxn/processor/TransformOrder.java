@@ -9,6 +9,11 @@ package io.github.kafkatxn.processor;
  *
  * <p>An order applies within the partition from which the processor has read a record. So a record from a retry topic
  * or the replay topic can be transformed at the same time as any record of its input partition.
+ *
+ * <p>While a record waits for its next attempt, the outputs of the later records of its partition wait too, and other
+ * partitions continue. With {@link #KEY}, the processor still transforms those later records that have another key or
+ * no key. With a {@link DatabaseTransform}, and by default with {@code onBatch}, it transforms no later record of that
+ * partition.
  */
 public enum TransformOrder {
     /**

@@ -1,14 +1,37 @@
 package io.github.kafkatxn.processor;
 
-/** Why a partition does not advance. Later versions can add reasons. */
+/**
+ * Why a partition does not advance. Later versions can add reasons.
+ *
+ * <p>A loop has only the reasons {@link #RETRY}, {@link #OUTAGE}, {@link #TOO_MANY_DEAD_LETTERS}, {@link
+ * #SLOW_TRANSFORM}, {@link #COMMIT}, {@link #OPEN_TRANSACTION} and {@link #PAUSED}.
+ */
 public enum WaitReason {
-    /** An attempt of the record has failed, and the processor tries it again. */
+    /**
+     * An attempt of the record has failed, and the processor tries it again.
+     *
+     * <p>Wait for the next attempt.
+     */
     RETRY,
-    /** Another system is unavailable, or has asked the whole processor to wait. */
+    /**
+     * Another system is unavailable, or has asked the whole processor to wait.
+     *
+     * <p>Repair the system that the failure names. If that system is healthy, the record may be the cause; see "Records
+     * that look like an outage" in {@code reference/failures.md}.
+     */
     OUTAGE,
-    /** The record has used its attempts, but its topic has reached {@link ProcessorBuilder#maxDeadLettersInARow}. */
+    /**
+     * The record has used its attempts, but its topic has reached {@link ProcessorBuilder#maxDeadLettersInARow}.
+     *
+     * <p>Every record fails. Deploy a correct version, or throw a {@link RejectedRecordException} for the bad records.
+     */
     TOO_MANY_DEAD_LETTERS,
-    /** The transform for the record has not returned yet. */
+    /**
+     * The transform for the record has not returned yet.
+     *
+     * <p>Read the stack trace that the processor logs, by default after a minute; for a loop, take a thread dump. Give
+     * that call a timeout.
+     */
     SLOW_TRANSFORM,
     /**
      * The record is in a {@linkplain ProcessorBuilder#retryTopic retry topic}, and its delay has not ended. Or it names
@@ -17,21 +40,38 @@ public enum WaitReason {
      * that reads the topic can replay it.
      */
     NOT_DUE,
-    /** Other records occupy the threads or the memory of the lane. */
+    /**
+     * Other records occupy the threads or the memory of the lane.
+     *
+     * <p>Look at the other partitions.
+     */
     OTHER_RECORDS,
-    /** The record has its outputs, but the brokers have not committed them yet. */
+    /**
+     * The record has its outputs, but the brokers have not committed them yet.
+     *
+     * <p>Check the brokers and their quotas. Slow brokers need longer timeouts; see "Slow brokers" in {@code
+     * reference/settings.md}.
+     */
     COMMIT,
-    /** The processor, or {@linkplain ExactlyOnceProcessor#pause(String) this topic}, is paused. */
+    /**
+     * The processor, or {@linkplain ExactlyOnceProcessor#pause(String) this topic}, is paused.
+     *
+     * <p>Call {@link Processor#resume()}, or {@link ExactlyOnceProcessor#resume(String)} after a pause of one topic.
+     */
     PAUSED,
     /**
      * Another producer has an open transaction in the input partition, so the processor cannot read later records. Or
      * an open transaction contains the group's offset of the partition, so the partition has no position yet.
+     *
+     * <p>Wait for the timeout of that transaction, or follow "End an open transaction" in {@code troubleshooting.md}.
      */
     OPEN_TRANSACTION,
 
     /**
      * The processor has reached its {@linkplain ProcessorBuilder#rateLimit rate limit}. The partition may still
      * advance, but later records wait for their turn.
+     *
+     * <p>Raise the limit with {@link Processor#setRateLimit} if the other system allows that.
      */
     RATE_LIMIT,
 
@@ -65,6 +105,8 @@ public enum WaitReason {
     /**
      * The record is a retry or a replay of a {@linkplain ProcessorBuilder#formerGroups former group}, which may still
      * process it.
+     *
+     * <p>Stop that group. If it has stopped, allow Describe for it, so that the processor can see that.
      */
     FORMER_GROUP,
 
