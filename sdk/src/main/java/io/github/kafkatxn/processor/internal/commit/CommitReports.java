@@ -79,12 +79,10 @@ public final class CommitReports {
     }
 
     void found(OutputFinding finding) {
-        if (finding instanceof OutputFinding.SplitBatch batch) {
-            batchLog.failed(batch.records(), batch.cause());
-        } else if (finding instanceof OutputFinding.TooLarge large) {
-            LogContext.about(large.record(), () -> log(large));
-        } else if (finding instanceof OutputFinding.TooSlow slow) {
-            LogContext.about(slow.record(), () -> log(slow));
+        switch (finding) {
+            case OutputFinding.SplitBatch batch -> batchLog.failed(batch.records(), batch.cause());
+            case OutputFinding.TooLarge large -> LogContext.about(large.record(), () -> log(large));
+            case OutputFinding.TooSlow slow -> LogContext.about(slow.record(), () -> log(slow));
         }
     }
 

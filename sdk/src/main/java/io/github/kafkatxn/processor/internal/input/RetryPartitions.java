@@ -89,21 +89,24 @@ final class RetryPartitions {
     }
 
     private AdmissionDecision rule(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record, Decision decision) {
-        if (decision instanceof Ask ask) {
-            Inherited partition = inherited.computeIfAbsent(queue, key -> new Inherited());
-            partition.named.add(ask.retry().group());
-            partition.question = ask;
-            return new AdmissionDecision.Wait(
-                    WaitReason.FORMER_GROUP, "The former group " + ask.retry().group() + " may process this record");
-        }
-        if (decision instanceof Skip) {
-            return AdmissionDecision.SKIP;
-        }
-        RetryOrigin origin = RetryRecords.origin(lane, record, decision);
-        if (decision instanceof NotRead notRead) {
-            warnAbout(new BufferedRecord(queue, record, origin), notRead);
-        }
-        return new AdmissionDecision.Take(origin);
+        return switch (decision) {
+            case Ask ask -> {
+                Inherited partition = inherited.computeIfAbsent(queue, _ -> new Inherited());
+                partition.named.add(ask.retry().group());
+                partition.question = ask;
+                yield new AdmissionDecision.Wait(
+                        WaitReason.FORMER_GROUP,
+                        "The former group " + ask.retry().group() + " may process this record");
+            }
+            case Skip _ -> AdmissionDecision.SKIP;
+            case NotRead notRead -> {
+                RetryOrigin origin = RetryRecords.origin(lane, record, decision);
+                warnAbout(new BufferedRecord(queue, record, origin), notRead);
+                yield new AdmissionDecision.Take(origin);
+            }
+            case RetryOwnership.Run _, RetryOwnership.Foreign _ ->
+                new AdmissionDecision.Take(RetryRecords.origin(lane, record, decision));
+        };
     }
 
     private void warnAbout(BufferedRecord record, NotRead notRead) {

@@ -78,21 +78,18 @@ public final class RetryRecords {
     /** {@return the meaning of a record that the lane neither skips nor asks about} */
     public static RetryOrigin origin(LaneContext lane, ConsumerRecord<byte[], byte[]> input, Decision decision) {
         boolean isReplay = input.topic().equals(lane.settings.replayTopic);
-        if (decision instanceof Foreign foreign) {
-            return new RetryOrigin(input, 0, problem(lane, input, foreign.cause()), null, isReplay);
-        }
-        if (decision instanceof NotRead notRead) {
-            // Another version of the application may read that topic, and can replay a letter with this origin.
-            String cause = "it names the topic " + notRead.topic() + ", which the processor does not read";
-            return new RetryOrigin(
-                    original(input), notRead.deadLetterAt(), problem(lane, input, cause), null, isReplay);
-        }
-        return new RetryOrigin(
-                original(input),
-                ((RetryOwnership.Run) decision).dueAt(),
-                null,
-                LetterHeaders.ownFailure(input.headers()),
-                isReplay);
+        return switch (decision) {
+            case RetryOwnership.Run(long dueAt) ->
+                new RetryOrigin(original(input), dueAt, null, LetterHeaders.ownFailure(input.headers()), isReplay);
+            case Foreign(String cause) -> new RetryOrigin(input, 0, problem(lane, input, cause), null, isReplay);
+            case NotRead(String topic, long deadLetterAt) -> {
+                // Another version of the application may read that topic, and can replay a letter with this origin.
+                String cause = "it names the topic " + topic + ", which the processor does not read";
+                yield new RetryOrigin(original(input), deadLetterAt, problem(lane, input, cause), null, isReplay);
+            }
+            case RetryOwnership.Skip _, RetryOwnership.Ask _ ->
+                throw new IllegalArgumentException(decision + " does not take the record");
+        };
     }
 
     /** {@return whether the lane may have skipped this record of any topic, because a former group had finished it} */

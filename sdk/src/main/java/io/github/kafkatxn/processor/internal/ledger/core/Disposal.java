@@ -32,15 +32,11 @@ public enum Disposal {
      *     in doubt; otherwise null
      */
     public static Disposal of(Standing standing, @Nullable Uuid ownClaim) {
-        if (standing instanceof Standing.Committed committed) {
-            return committed.claim().equals(ownClaim) ? ACCEPT_AS_OWN : ACCEPT_AS_DUPLICATE;
-        }
-        if (standing instanceof Standing.BelowFloor) {
-            return RELEASE;
-        }
-        if (standing instanceof Standing.Free) {
-            return ownClaim == null ? TRANSFORM : SEND_AGAIN;
-        }
-        throw new IllegalArgumentException(standing + " is not settled");
+        return switch (standing) {
+            case Standing.Committed(Uuid claim) -> claim.equals(ownClaim) ? ACCEPT_AS_OWN : ACCEPT_AS_DUPLICATE;
+            case Standing.BelowFloor _ -> RELEASE;
+            case Standing.Free _ -> ownClaim == null ? TRANSFORM : SEND_AGAIN;
+            case Standing.Contested _ -> throw new IllegalArgumentException(standing + " is not settled");
+        };
     }
 }
