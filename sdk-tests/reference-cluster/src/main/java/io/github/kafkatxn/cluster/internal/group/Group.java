@@ -4,7 +4,7 @@ import org.apache.kafka.common.errors.ApiException;
 import org.jspecify.annotations.Nullable;
 
 /** A group of any protocol. The check methods throw an {@link ApiException} with the error for the response. */
-abstract class Group {
+abstract sealed class Group permits ClassicGroup, ConsumerGroup, ShareGroup {
     private final String id;
 
     Group(String id) {

@@ -72,18 +72,22 @@ final class GroupRecords {
     static SimpleRecord group(Group group, long now) {
         RecordWriter key = new RecordWriter();
         RecordWriter value = new RecordWriter();
-        if (group instanceof ClassicGroup classic) {
-            key.int16(GROUP_METADATA);
-            write(classic, value.int16(CLASSIC_VERSION));
-        } else if (group instanceof ConsumerGroup consumer) {
-            key.int16(CONSUMER_GROUP_METADATA);
-            value.int16(CONSUMER_VERSION).int32(consumer.epoch()).tags(Map.of(OWN_TAG, ownField(consumer)));
-        } else if (group instanceof ShareGroup share) {
-            key.int16(SHARE_GROUP_METADATA);
-            value.int16(SHARE_VERSION)
-                    .int32(share.epoch())
-                    .int64(NO_METADATA_HASH)
-                    .tags(Map.of(OWN_TAG, ownField(share)));
+        switch (group) {
+            case ClassicGroup classic -> {
+                key.int16(GROUP_METADATA);
+                write(classic, value.int16(CLASSIC_VERSION));
+            }
+            case ConsumerGroup consumer -> {
+                key.int16(CONSUMER_GROUP_METADATA);
+                value.int16(CONSUMER_VERSION).int32(consumer.epoch()).tags(Map.of(OWN_TAG, ownField(consumer)));
+            }
+            case ShareGroup share -> {
+                key.int16(SHARE_GROUP_METADATA);
+                value.int16(SHARE_VERSION)
+                        .int32(share.epoch())
+                        .int64(NO_METADATA_HASH)
+                        .tags(Map.of(OWN_TAG, ownField(share)));
+            }
         }
         return new SimpleRecord(now, key.keyText(group.id()).bytes(), value.bytes());
     }

@@ -28,12 +28,11 @@ public final class GroupShard {
         offsets = new OffsetManager(store, classic);
         admin = new GroupAdmin(store);
         for (Group group : List.copyOf(store.groups())) {
-            if (group instanceof ConsumerGroup consumerGroup) {
-                consumer.startSessions(consumerGroup);
-            } else if (group instanceof ShareGroup shareGroup) {
-                share.startSessions(shareGroup);
-            } else if (group instanceof ClassicGroup classicGroup) {
-                classicGroup.members().forEach(member -> rebalance.restartSession(classicGroup, member));
+            switch (group) {
+                case ConsumerGroup consumerGroup -> consumer.startSessions(consumerGroup);
+                case ShareGroup shareGroup -> share.startSessions(shareGroup);
+                case ClassicGroup classicGroup ->
+                    classicGroup.members().forEach(member -> rebalance.restartSession(classicGroup, member));
             }
         }
         dropDeletedTopics(context.image().get());
@@ -112,12 +111,10 @@ public final class GroupShard {
 
     void resign() {
         for (Group group : List.copyOf(store.groups())) {
-            if (group instanceof ConsumerGroup consumerGroup) {
-                consumerGroup.cancelTimers();
-            } else if (group instanceof ShareGroup shareGroup) {
-                shareGroup.cancelTimers();
-            } else if (group instanceof ClassicGroup classicGroup) {
-                rebalance.resign(classicGroup);
+            switch (group) {
+                case ConsumerGroup consumerGroup -> consumerGroup.cancelTimers();
+                case ShareGroup shareGroup -> shareGroup.cancelTimers();
+                case ClassicGroup classicGroup -> rebalance.resign(classicGroup);
             }
         }
     }
