@@ -98,6 +98,6 @@ final class TransactionSize {
 
     private static long fitting(long records, Duration duration, TimeLimit allowed) {
         double factor = (double) allowed.duration().toNanos() / PART_OF_LIMIT / Math.max(1, duration.toNanos());
-        return (long) Math.max(1, Math.min(Integer.MAX_VALUE, records * factor));
+        return (long) Math.clamp(records * factor, 1, Integer.MAX_VALUE);
     }
 }

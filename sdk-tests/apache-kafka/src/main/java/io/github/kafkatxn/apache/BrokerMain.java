@@ -46,19 +46,15 @@ final class BrokerMain {
     }
 
     private static void haltWithParent() {
-        Thread watch = new Thread(
-                () -> {
-                    try {
-                        while (System.in.read() >= 0) {
-                            // The parent never writes to the pipe.
-                        }
-                    } catch (IOException e) {
-                        System.err.println("cannot read the pipe from the parent JVM: " + e);
-                    }
-                    Runtime.getRuntime().halt(ORPHANED);
-                },
-                "parent-watch");
-        watch.setDaemon(true);
-        watch.start();
+        Thread.ofPlatform().name("parent-watch").daemon().start(() -> {
+            try {
+                while (System.in.read() >= 0) {
+                    // The parent never writes to the pipe.
+                }
+            } catch (IOException e) {
+                System.err.println("cannot read the pipe from the parent JVM: " + e);
+            }
+            Runtime.getRuntime().halt(ORPHANED);
+        });
     }
 }

@@ -21,9 +21,7 @@ final class DelayedOutput {
     /** Runs {@code onEnd} after the last frame, or when a write fails. */
     DelayedOutput(OutputStream out, Duration delay, Runnable onEnd) {
         delayNanos = delay.toNanos();
-        Thread thread = new Thread(() -> writeFrames(out, onEnd), "apache-kafka-relay-delay");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().name("apache-kafka-relay-delay").daemon().start(() -> writeFrames(out, onEnd));
     }
 
     void write(byte[] frame) {

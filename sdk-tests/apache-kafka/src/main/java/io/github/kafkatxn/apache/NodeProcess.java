@@ -5,7 +5,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.errors.InterruptException;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +71,7 @@ final class NodeProcess {
             running = process;
         }
         try {
-            return running == null || running.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            return running == null || running.waitFor(timeout);
         } catch (InterruptedException e) {
             throw new InterruptException("interrupted while waiting for the end of " + this, e);
         }

@@ -82,21 +82,17 @@ final class RelayedConnection {
     }
 
     private static void startReader(Socket from, FrameOutput to, Runnable onEnd, FrameHandler handler, String frames) {
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        forwardFrames(new DataInputStream(new BufferedInputStream(from.getInputStream())), to, handler);
-                    } catch (IOException e) {
-                        log.debug("Connection closed or invalid frame received; closing both connections", e);
-                    } catch (InterruptedException e) {
-                        Thread.currentThread().interrupt();
-                    } finally {
-                        onEnd.run();
-                    }
-                },
-                "apache-kafka-relay-" + frames);
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().name("apache-kafka-relay-" + frames).daemon().start(() -> {
+            try {
+                forwardFrames(new DataInputStream(new BufferedInputStream(from.getInputStream())), to, handler);
+            } catch (IOException e) {
+                log.debug("Connection closed or invalid frame received; closing both connections", e);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            } finally {
+                onEnd.run();
+            }
+        });
     }
 
     private static void forwardFrames(DataInputStream in, FrameOutput out, FrameHandler handler)

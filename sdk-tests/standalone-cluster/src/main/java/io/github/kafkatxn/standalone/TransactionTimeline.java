@@ -36,8 +36,8 @@ final class TransactionTimeline {
         for (var entry : byId.entrySet()) {
             List<List<TransactionStep>> all = transactions(entry.getValue());
             var shown = all.subList(Math.max(0, all.size() - MAX_TRANSACTIONS), all.size());
-            boolean open = !all.isEmpty() && !isComplete(last(last(all)));
-            boolean idle = !open && (all.isEmpty() || last(last(all)).timestamp() < idleBefore);
+            boolean open = !all.isEmpty() && !isComplete(all.getLast().getLast());
+            boolean idle = !open && (all.isEmpty() || all.getLast().getLast().timestamp() < idleBefore);
             boolean hasFirstStep = entry.getValue().get(0).state().equals("Empty");
             if (!idle && (shown.size() < all.size() || !hasFirstStep)) {
                 from = Math.max(from, shown.get(0).get(0).timestamp());
@@ -45,7 +45,7 @@ final class TransactionTimeline {
             ids.add(Map.of(
                     "id", entry.getKey(),
                     "idle", idle,
-                    "updated", last(entry.getValue()).timestamp(),
+                    "updated", entry.getValue().getLast().timestamp(),
                     "unmarked", open ? unmarked.applyAsInt(entry.getKey()) : 0,
                     "transactions",
                             shown.stream().map(TransactionTimeline::transaction).toList()));
@@ -59,10 +59,10 @@ final class TransactionTimeline {
             if (step.state().equals("Empty") || step.state().equals("Dead")) {
                 continue;
             }
-            if (transactions.isEmpty() || isComplete(last(last(transactions)))) {
+            if (transactions.isEmpty() || isComplete(transactions.getLast().getLast())) {
                 transactions.add(new ArrayList<>());
             }
-            last(transactions).add(step);
+            transactions.getLast().add(step);
         }
         return transactions;
     }
@@ -88,9 +88,5 @@ final class TransactionTimeline {
 
     private static boolean isComplete(TransactionStep step) {
         return step.state().startsWith("Complete");
-    }
-
-    private static <T> T last(List<T> list) {
-        return list.get(list.size() - 1);
     }
 }

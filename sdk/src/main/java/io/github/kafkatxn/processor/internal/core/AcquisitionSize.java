@@ -103,7 +103,7 @@ public final class AcquisitionSize {
         if (records == 0) {
             return;
         }
-        long recordsPerWorker = ((long) records + workers - 1) / workers;
+        long recordsPerWorker = Math.ceilDiv(records, workers);
         long inTime = workers * (SOON * recordsPerWorker / Math.max(1, now - since));
         long inMemory = mostBytes() * records / bytes;
         long proven = Math.min(largest(workers), Math.max(size, 2L * usedOffsets()));

@@ -33,7 +33,7 @@ final class ReservedRecords {
      */
     boolean keeps(BufferedRecord record) {
         long limit = guard.limit();
-        long needed = (record.queue.backlog.behindFailures() + limit - 1) / limit;
+        long needed = Math.ceilDiv(record.queue.backlog.behindFailures(), limit);
         if (record.queue.sizeFrom(record) > needed || behindFailures() <= 2 * limit) {
             return false;
         }

@@ -63,10 +63,7 @@ public final class LaneContext {
     }
 
     public static Thread daemon(String name, Runnable task) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        thread.start();
-        return thread;
+        return Thread.ofPlatform().name(name).daemon().start(task);
     }
 
     @Override

@@ -76,8 +76,7 @@ public final class StopSignal {
 
     /** {@return how long a wait may take, in the range that Kafka's clients accept} */
     public Duration timeFor(Wait wait) {
-        return Duration.ofMillis(
-                Math.max(1, Math.min(Integer.MAX_VALUE, remaining().toMillis() / wait.divisor)));
+        return Duration.ofMillis(Math.clamp(remaining().toMillis() / wait.divisor, 1, Integer.MAX_VALUE));
     }
 
     /** {@return the rest of the shutdown timeout, never negative; all of it before the request} */

@@ -70,7 +70,7 @@ final class DescribeTopicPartitionsHandler implements ApiHandler<DescribeTopicPa
             call.answer(response);
             return;
         }
-        int remaining = Math.max(1, Math.min(MAX_PARTITIONS, request.responsePartitionLimit()));
+        int remaining = Math.clamp(request.responsePartitionLimit(), 1, MAX_PARTITIONS);
         for (String name : names.tailSet(firstTopic)) {
             if (!rights.allows(call, AclOperation.DESCRIBE, ResourceType.TOPIC, name)) {
                 if (!all) {

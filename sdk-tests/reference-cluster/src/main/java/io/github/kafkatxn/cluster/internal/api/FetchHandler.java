@@ -139,10 +139,7 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
                 PartitionInfo info = hints.of(partition.target().partition());
                 partition.data().currentLeader().setLeaderId(info.leader()).setLeaderEpoch(info.leaderEpoch());
             }
-            response.responses()
-                    .get(response.responses().size() - 1)
-                    .partitions()
-                    .add(partition.data());
+            response.responses().getLast().partitions().add(partition.data());
         }
         hints.nodes()
                 .forEach(leader -> response.nodeEndpoints()

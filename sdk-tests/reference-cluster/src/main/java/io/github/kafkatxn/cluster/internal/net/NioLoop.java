@@ -46,8 +46,7 @@ final class NioLoop implements EventLoop, AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        this.thread = new Thread(this::run, name);
-        thread.setDaemon(true);
+        this.thread = Thread.ofPlatform().name(name).daemon().unstarted(this::run);
         clock.onAdvance(this::runDueTimers);
     }
 
