@@ -172,17 +172,16 @@ final class Settler {
             return;
         }
         TopicPartition ledger = topics.ledgerOf(record.queue.partition);
-        String cause = null;
-        if (standing instanceof Standing.Contested rival) {
-            cause = "the outcome of the ledger record at offset " + rival.ledgerOffset() + " of " + ledger + ". An open"
-                    + " transaction hides it until its timeout. If that has passed, check the leader of the partition,"
-                    + " and run kafka-transactions.sh find-hanging";
-        } else if (standing instanceof Standing.BelowFloor) {
-            cause = "the start offset of the group. Check the coordinators of the share group";
-        }
+        String cause = switch (standing) {
+            case Standing.Contested(long offset) ->
+                "the outcome of the ledger record at offset " + offset + " of " + ledger + ". An open"
+                        + " transaction hides it until its timeout. If that has passed, check the leader of the partition,"
+                        + " and run kafka-transactions.sh find-hanging";
+            case Standing.BelowFloor _ -> "the start offset of the group. Check the coordinators of the share group";
+            case Standing.Free _, Standing.Committed _ -> null;
+        };
         if (cause != null && warnings.allows(ledger, now)) {
-            String reason = cause;
-            LogContext.about(record, () -> LOG.warn("{}: {} still waits for {}", lane, record, reason));
+            LogContext.about(record, () -> LOG.warn("{}: {} still waits for {}", lane, record, cause));
         }
     }
 }

@@ -147,13 +147,12 @@ public final class RenamedGroupCheck {
         }
         for (int i = 0; i < Math.min(checks.size(), MAX_THREADS); i++) {
             // A task runs only once, so each thread skips the tasks that another one has begun.
-            Thread thread = new Thread(
-                    () -> checks.values().stream()
-                            .takeWhile(check -> !deadline.hasPassed())
-                            .forEach(FutureTask::run),
-                    "kafka-txn-table-check " + group);
-            thread.setDaemon(true);
-            thread.start();
+            Thread.ofPlatform()
+                    .name("kafka-txn-table-check " + group)
+                    .daemon()
+                    .start(() -> checks.values().stream()
+                            .takeWhile(_ -> !deadline.hasPassed())
+                            .forEach(FutureTask::run));
         }
         return () -> checks.entrySet().stream()
                 .flatMap(check -> await(check.getKey(), check.getValue(), deadline).stream())

@@ -19,12 +19,14 @@ public final class CommittedRecords {
         for (BufferedRecord record : failed) {
             Fate.Failed fate = (Fate.Failed) record.result().fate();
             TopicPartition partition = record.queue.partition;
-            lane.notifyListeners(
-                    fate instanceof Fate.Retry move
-                            ? listener -> listener.onMovedToRetryTopic(
-                                    lane.number, partition, record.input.offset(), move.topic(), move.cause())
-                            : listener ->
-                                    listener.onDeadLetter(lane.number, partition, record.input.offset(), fate.cause()));
+            long offset = record.input.offset();
+            lane.notifyListeners(listener -> {
+                switch (fate) {
+                    case Fate.Retry move ->
+                        listener.onMovedToRetryTopic(lane.number, partition, offset, move.topic(), move.cause());
+                    case Fate.DeadLetter _ -> listener.onDeadLetter(lane.number, partition, offset, fate.cause());
+                }
+            });
         }
         int processed = records - failed.size();
         if (processed > 0) {
