@@ -60,7 +60,7 @@ final class Launcher {
         Relay relay = new Relay();
         relay.roundTrip(settings.zoneRoundTrip());
         List<NodeAddress> addresses = addresses(relay);
-        NodeAddress controller = addresses.get(0);
+        NodeAddress controller = addresses.getFirst();
         return new Nodes(
                 work,
                 relay,

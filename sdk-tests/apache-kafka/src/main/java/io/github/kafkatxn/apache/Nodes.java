@@ -102,7 +102,7 @@ final class Nodes implements AutoCloseable {
             }
         }
         if (!failures.isEmpty()) {
-            RuntimeException first = failures.get(0);
+            RuntimeException first = failures.getFirst();
             failures.stream().skip(1).forEach(first::addSuppressed);
             throw first;
         }

@@ -35,10 +35,10 @@ final class Startup {
                 return;
             }
             if (deadline.passed()) {
-                NodeProcess late = waiting.get(0);
+                NodeProcess late = waiting.getFirst();
                 throw new IllegalStateException(report(late, "did not start within " + deadline.timeout()));
             }
-            waiting.get(0).awaitEnd(POLL);
+            waiting.getFirst().awaitEnd(POLL);
         }
     }
 

@@ -114,7 +114,7 @@ final class RecordPages {
                 .toList();
         if (selected.isEmpty()) {
             throw new IllegalArgumentException(
-                    "The topic " + partitions.get(0).topic() + " has no partition " + number + ".");
+                    "The topic " + partitions.getFirst().topic() + " has no partition " + number + ".");
         }
         return selected;
     }

@@ -38,9 +38,9 @@ final class TransactionTimeline {
             var shown = all.subList(Math.max(0, all.size() - MAX_TRANSACTIONS), all.size());
             boolean open = !all.isEmpty() && !isComplete(all.getLast().getLast());
             boolean idle = !open && (all.isEmpty() || all.getLast().getLast().timestamp() < idleBefore);
-            boolean hasFirstStep = entry.getValue().get(0).state().equals("Empty");
+            boolean hasFirstStep = entry.getValue().getFirst().state().equals("Empty");
             if (!idle && (shown.size() < all.size() || !hasFirstStep)) {
-                from = Math.max(from, shown.get(0).get(0).timestamp());
+                from = Math.max(from, shown.getFirst().getFirst().timestamp());
             }
             ids.add(Map.of(
                     "id", entry.getKey(),

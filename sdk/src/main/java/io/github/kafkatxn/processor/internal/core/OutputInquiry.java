@@ -251,7 +251,7 @@ final class OutputInquiry {
 
     private static String destination(BufferedRecord failed) {
         List<ProducerRecord<byte[], byte[]>> outputs = failed.result.outputs();
-        return outputs.get(outputs.size() - 1).topic();
+        return outputs.getLast().topic();
     }
 
     private static @Nullable StopReason whyIrreplaceable(BufferedRecord record, Throwable refusal) {

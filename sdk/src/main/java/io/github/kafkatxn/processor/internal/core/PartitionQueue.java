@@ -322,7 +322,7 @@ public final class PartitionQueue {
             return 0;
         }
         List<BufferedRecord> batch = first.batch();
-        return first.reserved + batch.get(batch.size() - 1).result.memoryBytes();
+        return first.reserved + batch.getLast().result.memoryBytes();
     }
 
     boolean isNextToSend(BufferedRecord record) {

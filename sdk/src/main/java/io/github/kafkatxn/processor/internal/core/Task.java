@@ -34,7 +34,7 @@ public final class Task {
     Result resultInRun = Result.NONE;
 
     Task(List<BufferedRecord> records, long startedAt) {
-        this(records.get(0), records, startedAt);
+        this(records.getFirst(), records, startedAt);
     }
 
     Task(BufferedRecord only, long startedAt) {

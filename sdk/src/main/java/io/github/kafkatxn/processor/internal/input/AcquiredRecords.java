@@ -279,7 +279,7 @@ final class AcquiredRecords {
                             + " group delivers them again. The first record is {}",
                     lane,
                     surplus.size(),
-                    surplus.get(0));
+                    surplus.getFirst());
             release(surplus);
         }
     }

@@ -156,7 +156,7 @@ public final class InputTopics {
             return route;
         }
         if (subscription.contains(topic)) {
-            return routes.get(0);
+            return routes.getFirst();
         }
         // The workers ask for each record. The last pattern must match, so a single one is never evaluated here.
         int index = 0;

@@ -19,7 +19,7 @@ public final class BatchLog {
     }
 
     public void failed(List<BufferedRecord> batch, Throwable thrown) {
-        LogContext.about(batch.get(0), () -> log(batch, thrown));
+        LogContext.about(batch.getFirst(), () -> log(batch, thrown));
     }
 
     private void log(List<BufferedRecord> batch, Throwable thrown) {
@@ -29,13 +29,13 @@ public final class BatchLog {
             LOG.info(
                     "{}: the batch that starts at {} has failed during the stop, and stays unprocessed: {}",
                     lane,
-                    batch.get(0),
+                    batch.getFirst(),
                     thrown.toString());
         } else if (warnings.allows(
-                List.of(thrown.getClass(), batch.get(0).queue.partition.topic()), lane.now())) {
-            LOG.warn(message, lane, batch.size(), batch.get(0), thrown.toString(), thrown);
+                List.of(thrown.getClass(), batch.getFirst().queue.partition.topic()), lane.now())) {
+            LOG.warn(message, lane, batch.size(), batch.getFirst(), thrown.toString(), thrown);
         } else {
-            LOG.debug(message, lane, batch.size(), batch.get(0), thrown.toString());
+            LOG.debug(message, lane, batch.size(), batch.getFirst(), thrown.toString());
         }
     }
 }

@@ -128,7 +128,7 @@ public final class RetryRecords {
         if (outputs.isEmpty()) {
             return null;
         }
-        ProducerRecord<byte[], byte[]> last = outputs.get(outputs.size() - 1);
+        ProducerRecord<byte[], byte[]> last = outputs.getLast();
         Origin origin = LetterHeaders.retryOrigin(last.headers()).value();
         ConsumerRecord<byte[], byte[]> input = record.original();
         boolean isMove = origin != null

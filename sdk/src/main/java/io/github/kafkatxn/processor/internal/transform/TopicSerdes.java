@@ -133,7 +133,7 @@ public final class TopicSerdes implements AutoCloseable {
                     .filter(other -> other.name().equals(topic.name()))
                     .toList();
             if (sameName.size() == MAX_WITH_SAME_NAME) {
-                close(sameName.get(0));
+                close(sameName.getFirst());
             } else if (all.size() == MAX_TOPICS) {
                 close(all.keySet().iterator().next());
             }

@@ -95,7 +95,7 @@ final class CreatePartitionsHandler implements ApiHandler<CreatePartitionsReques
                     "The topic " + requested.name() + " currently has " + current + " partition(s); "
                             + requested.count() + " would not be an increase.");
         }
-        int factor = topic.get().partitions().get(0).replicas().size();
+        int factor = topic.get().partitions().getFirst().replicas().size();
         List<List<Integer>> replicas = new ArrayList<>();
         ApiError error = requested.assignments() == null
                 ? spread(controller, added, factor, replicas)

@@ -169,7 +169,7 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
                 .setName(name)
                 .setErrorMessage(null)
                 .setNumPartitions(replicas.size())
-                .setReplicationFactor((short) replicas.get(0).size())
+                .setReplicationFactor((short) replicas.getFirst().size())
                 .setConfigs(configs.entrySet().stream()
                         .map(entry -> new CreatableTopicConfigs()
                                 .setName(entry.getKey())

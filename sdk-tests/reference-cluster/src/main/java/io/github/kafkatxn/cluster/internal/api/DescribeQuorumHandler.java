@@ -69,7 +69,7 @@ final class DescribeQuorumHandler implements ApiHandler<DescribeQuorumRequestDat
         if (running.isEmpty()) { // This node is starting or stopping.
             return DescribeQuorumRequest.getTopLevelErrorResponse(Errors.REQUEST_TIMED_OUT);
         }
-        NodeInfo leader = running.get(0);
+        NodeInfo leader = running.getFirst();
         long now = node.loop().millis();
         List<ReplicaState> replicas = running.stream()
                 .map(replica -> new ReplicaState()

@@ -98,7 +98,7 @@ final class ElectLeadersHandler implements ApiHandler<ElectLeadersRequestData> {
                     ? Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE
                     : Errors.ELECTION_NOT_NEEDED;
         }
-        int preferred = info.replicas().get(0);
+        int preferred = info.replicas().getFirst();
         if (info.leader() == preferred) {
             return Errors.ELECTION_NOT_NEEDED;
         }

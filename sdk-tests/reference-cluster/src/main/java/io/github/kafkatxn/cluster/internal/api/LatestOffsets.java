@@ -46,9 +46,9 @@ final class LatestOffsets {
             public void answered(short version, ApiMessage response) {
                 ListOffsetsPartitionResponse partitionResponse = ((ListOffsetsResponseData) response)
                         .topics()
-                        .get(0)
+                        .getFirst()
                         .partitions()
-                        .get(0);
+                        .getFirst();
                 callback.accept(partitionResponse.errorCode() == 0 ? partitionResponse.offset() : UNKNOWN);
             }
 

@@ -91,7 +91,7 @@ final class ProduceAppender {
             onVerified(transactionalId, errors);
             return;
         }
-        RecordBatch first = toVerify.get(0).batch();
+        RecordBatch first = toVerify.getFirst().batch();
         node.verification()
                 .verify(
                         mode(),

@@ -49,7 +49,7 @@ final class ShareMembership {
                             public void answered(short version, ApiMessage response) {
                                 DescribedGroup described = ((ShareGroupDescribeResponseData) response)
                                         .groups()
-                                        .get(0);
+                                        .getFirst();
                                 done.accept(check(described, memberId, memberEpoch));
                             }
 

@@ -117,7 +117,7 @@ public final class Faults implements FaultPlan, RequestInterceptor {
     @Override
     public void verifyUsed() {
         if (!failures.isEmpty()) {
-            throw failures.get(0);
+            throw failures.getFirst();
         }
         if (!withoutEffect.isEmpty()) {
             throw new AssertionError("the faults " + withoutEffect.values()

@@ -42,7 +42,7 @@ final class RequestLogQuery extends SelectionBuilder<RequestQuery> implements Re
 
     @Override
     public LoggedRequest await() {
-        return await(1).get(0);
+        return await(1).getFirst();
     }
 
     @Override

@@ -44,7 +44,7 @@ final class RecordStore {
      * @return the copy with its new offsets
      */
     RecordBatch add(MutableRecordBatch batch, LeaderFields fields) {
-        Segment last = segments.isEmpty() ? null : segments.get(segments.size() - 1);
+        Segment last = segments.isEmpty() ? null : segments.getLast();
         if (last == null || !last.hasRoom(batch.sizeInBytes())) {
             int capacity = last == null ? MIN_SEGMENT_BYTES : Math.min(MAX_SEGMENT_BYTES, last.capacity() * 2);
             last = new Segment(endOffset, Math.max(capacity, batch.sizeInBytes()));
@@ -100,7 +100,7 @@ final class RecordStore {
 
     private static MemoryRecords join(List<MemoryRecords> slices) {
         if (slices.size() == 1) {
-            return slices.get(0);
+            return slices.getFirst();
         }
         ByteBuffer joined = ByteBuffer.allocate(
                 slices.stream().mapToInt(MemoryRecords::sizeInBytes).sum());

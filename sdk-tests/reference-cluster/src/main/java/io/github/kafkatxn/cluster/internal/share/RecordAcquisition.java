@@ -189,8 +189,8 @@ final class RecordAcquisition {
 
     /** {@return the record batches from the first to the last acquired offset} */
     private MemoryRecords recordsOf(LogSlice slice) {
-        long first = ranges.get(0).first();
-        long last = ranges.get(ranges.size() - 1).last();
+        long first = ranges.getFirst().first();
+        long last = ranges.getLast().last();
         ByteBuffer bytes = slice.records().buffer();
         int from = 0;
         int to = 0;

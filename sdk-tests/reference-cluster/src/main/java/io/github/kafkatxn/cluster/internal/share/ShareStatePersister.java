@@ -77,7 +77,7 @@ public final class ShareStatePersister {
                 key,
                 request,
                 InitializeShareGroupStateResponseData.class,
-                response -> response.results().get(0).partitions().get(0),
+                response -> response.results().getFirst().partitions().getFirst(),
                 InitializeShareGroupStateResponseData.PartitionResult::errorCode,
                 (error, result) -> done.accept(error)));
     }
@@ -101,7 +101,7 @@ public final class ShareStatePersister {
                 key,
                 request,
                 ReadShareGroupStateResponseData.class,
-                response -> response.results().get(0).partitions().get(0),
+                response -> response.results().getFirst().partitions().getFirst(),
                 ReadShareGroupStateResponseData.PartitionResult::errorCode,
                 (error, result) -> done.accept(
                         error, result == null ? null : ShareTaggedFields.fromReadResult(result, leaderEpoch))));
@@ -136,7 +136,7 @@ public final class ShareStatePersister {
                 key,
                 request,
                 WriteShareGroupStateResponseData.class,
-                response -> response.results().get(0).partitions().get(0),
+                response -> response.results().getFirst().partitions().getFirst(),
                 WriteShareGroupStateResponseData.PartitionResult::errorCode,
                 (error, result) -> done.accept(error)));
     }
@@ -163,7 +163,7 @@ public final class ShareStatePersister {
                 key,
                 request,
                 ReadShareGroupStateSummaryResponseData.class,
-                response -> response.results().get(0).partitions().get(0),
+                response -> response.results().getFirst().partitions().getFirst(),
                 ReadShareGroupStateSummaryResponseData.PartitionResult::errorCode,
                 done));
     }
@@ -185,7 +185,7 @@ public final class ShareStatePersister {
                 key,
                 request,
                 DeleteShareGroupStateResponseData.class,
-                response -> response.results().get(0).partitions().get(0),
+                response -> response.results().getFirst().partitions().getFirst(),
                 DeleteShareGroupStateResponseData.PartitionResult::errorCode,
                 (error, result) -> done.accept(error)));
     }

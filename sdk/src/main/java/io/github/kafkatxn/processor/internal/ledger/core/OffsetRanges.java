@@ -37,11 +37,11 @@ public record OffsetRanges(List<Range> ranges) {
     }
 
     long first() {
-        return ranges.get(0).first();
+        return ranges.getFirst().first();
     }
 
     long last() {
-        return ranges.get(ranges.size() - 1).last();
+        return ranges.getLast().last();
     }
 
     boolean contains(long offset) {
