@@ -249,6 +249,26 @@ class RenewedPasswordTest extends LoginFixture {
                 .untilAsserted(() -> assertThat(values(topic)).containsExactly("before", "a", "b", "c"));
     }
 
+    /** The broker gets the old password only after the file is renewed and the call has begun. */
+    @Test
+    void aPoolCommitsIfTheFileIsRenewedWhileItsProducerConnects() throws IOException {
+        String topic = topic("out", 1);
+        refuseOldLogin();
+        FaultRule connecting = cluster.faults().on(ApiKey.SASL_HANDSHAKE).fromClients().everyTime().hold();
+        try (TransactionPool<String, String> pool =
+                TransactionPool.start(producerSettings(), 1, StringSerializer::new, StringSerializer::new)) {
+            connecting.awaitHit();
+            write("new");
+
+            BatchResult result = pool.run(TIMEOUT, batch -> {
+                batch.send(new ProducerRecord<>(topic, "value"));
+                connecting.remove();
+            });
+
+            assertThat(result).isInstanceOf(BatchResult.Committed.class);
+        }
+    }
+
     /** With one replica, the delivery timeout is longer than the timeout of this call. */
     @Test
     @Tag("exhaustive")
@@ -336,11 +356,7 @@ class RenewedPasswordTest extends LoginFixture {
     }
 
     private TransactionPool<String, String> pool() {
-        // With its own timeout, the pool replaces no producer for the one replica while the test renews the file.
-        ProducerSettings settings = producerSettings().toBuilder()
-                .transactionTimeout(Duration.ofSeconds(10))
-                .build();
-        return TransactionPool.start(settings, 2, StringSerializer::new, StringSerializer::new);
+        return TransactionPool.start(producerSettings(), 2, StringSerializer::new, StringSerializer::new);
     }
 
     private static BatchResult send(TransactionPool<String, String> pool, String topic, String value) {

@@ -18,7 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
 import org.junit.jupiter.api.Test;
 
 class BatchQueueTest {
@@ -71,8 +73,7 @@ class BatchQueueTest {
         var other = CompletableFuture.supplyAsync(
                 () -> queue.take(Duration.ZERO), Thread.ofPlatform().daemon()::start);
         try {
-            queue.cannotConnect(
-                    "pool", ErrorClassifier.classify(Operation.INIT, new TimeoutException(), Condition.NEW));
+            initFails(queue, new TimeoutException(), System.nanoTime());
 
             assertThat(other).succeedsWithin(Duration.ofSeconds(30)).isSameAs(second);
         } finally {
@@ -85,8 +86,7 @@ class BatchQueueTest {
         BatchQueue queue = new BatchQueue(2, "localhost:1");
         PendingBatch batch = batch("orders");
         queue.addAgain(batch);
-        queue.cannotConnect(
-                "pool", ErrorClassifier.classify(Operation.INIT, new TimeoutException("no broker"), Condition.NEW));
+        initFails(queue, new TimeoutException("no broker"), System.nanoTime());
 
         queue.connected("pool");
 
@@ -95,6 +95,43 @@ class BatchQueueTest {
                         NotCommitted.class,
                         not -> assertThat(not.error().description())
                                 .isEqualTo("The records are not committed: the deadline has passed."));
+    }
+
+    /** The password may have been renewed while both producers connected. */
+    @Test
+    void aBatchOutlastsTheRefusalOfClientsThatAreOlderThanItsFirstRefusal() {
+        BatchQueue queue = new BatchQueue(2, "localhost:1");
+        PendingBatch batch = batch("orders");
+        queue.addAgain(batch);
+        long earlier = System.nanoTime() - 1;
+
+        initFails(queue, new SaslAuthenticationException("the first producer"), earlier);
+        initFails(queue, new SaslAuthenticationException("the second producer"), earlier);
+
+        assertThat(batch.isDone()).isFalse();
+    }
+
+    @Test
+    void aBatchFailsIfANewClientIsRefusedToo() {
+        BatchQueue queue = new BatchQueue(2, "localhost:1");
+        PendingBatch batch = batch("orders");
+        queue.addAgain(batch);
+
+        initFails(queue, new SaslAuthenticationException("the first client"), System.nanoTime());
+        initFails(queue, new SaslAuthenticationException("the second client"), System.nanoTime());
+
+        assertThat(batch.isDone()).isTrue();
+    }
+
+    @Test
+    void aBatchFailsAtOnceIfANewClientCannotHelp() {
+        BatchQueue queue = new BatchQueue(2, "localhost:1");
+        PendingBatch batch = batch("orders");
+        queue.addAgain(batch);
+
+        initFails(queue, new TransactionalIdAuthorizationException("no ACL"), System.nanoTime());
+
+        assertThat(batch.isDone()).isTrue();
     }
 
     @Test
@@ -112,13 +149,16 @@ class BatchQueueTest {
                 true,
                 StandardCharsets.UTF_8));
         try {
-            queue.cannotConnect(
-                    "pool", ErrorClassifier.classify(Operation.INIT, new TimeoutException(), Condition.NEW));
+            initFails(queue, new TimeoutException(), System.nanoTime());
         } finally {
             System.setErr(before);
         }
 
         assertThat(held).containsExactly(false);
+    }
+
+    private static void initFails(BatchQueue queue, Exception cause, long created) {
+        queue.cannotConnect("pool", ErrorClassifier.classify(Operation.INIT, cause, Condition.NEW), created);
     }
 
     private static PendingBatch tried(PendingBatch batch) {
