@@ -68,7 +68,7 @@ public final class ObservationHook implements RecordHook {
     @Override
     public Scope beginAttempt(Attempt attempt) {
         List<Input> inputs = attempt.inputs();
-        Input first = inputs.get(0);
+        Input first = inputs.getFirst();
         Observation observation = observation(
                         "kafka.txn.process", Messaging.PROCESS, first.topic(), new AttemptContext(inputs))
                 .lowCardinalityKeyValue(Messaging.GROUP, attempt.groupId())
@@ -142,7 +142,7 @@ public final class ObservationHook implements RecordHook {
         AttemptContext(List<Input> inputs) {
             super(Messaging::read, Kind.CONSUMER);
             this.inputs = inputs;
-            setCarrier(inputs.size() == 1 ? inputs.get(0).headers() : new RecordHeaders());
+            setCarrier(inputs.size() == 1 ? inputs.getFirst().headers() : new RecordHeaders());
         }
     }
 }

@@ -102,7 +102,7 @@ public final class OpenTelemetryHook implements RecordHook {
     @SuppressWarnings("MustBeClosedChecker") // The caller closes the returned scope.
     public Scope beginAttempt(Attempt attempt) {
         List<Input> inputs = attempt.inputs();
-        Input first = inputs.get(0);
+        Input first = inputs.getFirst();
         SpanBuilder builder = span(Messaging.PROCESS, SpanKind.CONSUMER, first.topic())
                 .setAttribute(GROUP, attempt.groupId())
                 .setAttribute(PARTITION, Integer.toString(first.partition()));

@@ -37,19 +37,13 @@ public final class Answer<T> {
 
         /** {@return the kind of an answer that has failed with this exception} */
         public static Kind of(Throwable thrown) {
-            KafkaException failure = unwrap(thrown);
-            if (failure instanceof UnknownTopicOrPartitionException
-                    || failure instanceof GroupIdNotFoundException
-                    || failure instanceof TransactionalIdNotFoundException) {
-                return MISSING;
-            }
-            if (failure instanceof AuthorizationException) {
-                return NOT_ALLOWED;
-            }
-            if (failure instanceof UnsupportedVersionException) {
-                return NOT_SUPPORTED;
-            }
-            return failure instanceof RetriableException ? UNAVAILABLE : REFUSED;
+            return switch (unwrap(thrown)) {
+                case UnknownTopicOrPartitionException _, GroupIdNotFoundException _, TransactionalIdNotFoundException _ -> MISSING;
+                case AuthorizationException _ -> NOT_ALLOWED;
+                case UnsupportedVersionException _ -> NOT_SUPPORTED;
+                case RetriableException _ -> UNAVAILABLE;
+                default -> REFUSED;
+            };
         }
     }
 

@@ -70,7 +70,7 @@ public final class Timeouts {
     public static void addConnectionTimeout(Map<String, Object> properties, Duration call) {
         properties.putIfAbsent(
                 ProducerConfig.SOCKET_CONNECTION_SETUP_TIMEOUT_MS_CONFIG,
-                Math.max(5_000, Math.min(10_000, call.toMillis() / 2)));
+                Math.clamp(call.toMillis() / 2, 5_000L, 10_000L));
     }
 
     /** Sets timeouts for an OAuth token service. By default, the constructor of a client can wait for it forever. */

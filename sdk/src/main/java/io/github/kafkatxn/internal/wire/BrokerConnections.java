@@ -52,9 +52,7 @@ public final class BrokerConnections {
         this.loop = loop;
         this.brokers = brokers;
         this.metrics = metrics;
-        this.thread = new Thread(loop, THREAD + clientId);
-        thread.setDaemon(true);
-        thread.start();
+        this.thread = Thread.ofPlatform().name(THREAD + clientId).daemon().start(loop);
     }
 
     /**

@@ -53,7 +53,7 @@ public final class CoordinatorLookup {
                 .send(null, new FindCoordinatorRequest.Builder(request), deadline)
                 .responseBody();
         // Contains no key before version 4.
-        return response.coordinators().get(0);
+        return response.coordinators().getFirst();
     }
 
     static Node node(Coordinator coordinator) {

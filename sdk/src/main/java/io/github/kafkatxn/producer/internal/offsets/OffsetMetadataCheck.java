@@ -74,13 +74,13 @@ final class OffsetMetadataCheck {
                                 new DescribeConfigsRequestData().setResources(List.of(broker))),
                         deadline)
                 .responseBody();
-        DescribeConfigsResult result = response.data().results().get(0);
+        DescribeConfigsResult result = response.data().results().getFirst();
         Errors error = Errors.forCode(result.errorCode());
         if (error == Errors.CLUSTER_AUTHORIZATION_FAILED) {
             return Integer.MAX_VALUE;
         }
         error.maybeThrow();
-        return Integer.parseInt(result.configs().get(0).value());
+        return Integer.parseInt(result.configs().getFirst().value());
     }
 
     private void requireWithinLimit(Map<TopicPartition, OffsetAndMetadata> offsets) {

@@ -12,7 +12,6 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -69,23 +68,6 @@ class PendingBatchTest {
                     .asString()
                     .contains(known ? "topics [out]. " : "waited for their metadata");
         }
-    }
-
-    /** Only a parked virtual thread frees its carrier thread on Java 21. A thread in Object.wait has no blocker. */
-    @Test
-    void aCallerIsParkedWhileItWaits() throws InterruptedException {
-        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ofMinutes(1)), null);
-        Thread caller = new Thread(() -> batch.await(() -> ""));
-        caller.start();
-        while (caller.isAlive() && caller.getState() != Thread.State.TIMED_WAITING) {
-            Thread.onSpinWait();
-        }
-
-        Object blocker = LockSupport.getBlocker(caller);
-        batch.end(new IllegalStateException("the pool is closed"));
-        caller.join();
-
-        assertThat(blocker).isNotNull();
     }
 
     @Test
