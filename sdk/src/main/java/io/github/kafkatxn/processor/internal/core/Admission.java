@@ -80,14 +80,20 @@ public final class Admission {
         int decided = 0;
         for (; decided < polled.complete; decided++) {
             ConsumerRecord<byte[], byte[]> record = polled.records.get(decided);
-            AdmissionDecision decision = rule.apply(record);
-            if (decision instanceof AdmissionDecision.Misplaced misplaced) {
-                decision = releaseOrHold(polled.queue, record, misplaced.problem());
+            switch (rule.apply(record)) {
+                case AdmissionDecision.Take take -> taken.add(new BufferedRecord(polled.queue, record, take.origin()));
+                case AdmissionDecision.Skip _ -> {}
+                case AdmissionDecision.Wait wait -> hold = new Hold(wait.reason(), now, wait.detail());
+                case AdmissionDecision.Misplaced(String problem) -> {
+                    if (released.getOrDefault(polled.queue, -1L) == record.offset()) {
+                        RetryOrigin origin = new RetryOrigin(record, 0, problem, null, false);
+                        taken.add(new BufferedRecord(polled.queue, record, origin));
+                    } else {
+                        hold = new Hold(WaitReason.MISPLACED_RECORD, now, problem);
+                    }
+                }
             }
-            if (decision instanceof AdmissionDecision.Take take) {
-                taken.add(new BufferedRecord(polled.queue, record, take.origin()));
-            } else if (decision instanceof AdmissionDecision.Wait wait) {
-                hold = new Hold(wait.reason(), now, wait.detail());
+            if (hold != null) {
                 break;
             }
         }
@@ -95,13 +101,6 @@ public final class Admission {
         Admitted admitted = new Admitted(taken, decided - taken.size(), rewindTo, hold);
         parts.add(new Part(polled, admitted));
         return admitted;
-    }
-
-    private AdmissionDecision releaseOrHold(
-            PartitionQueue queue, ConsumerRecord<byte[], byte[]> record, String problem) {
-        return released.getOrDefault(queue, -1L) == record.offset()
-                ? new AdmissionDecision.Take(new RetryOrigin(record, 0, problem, null, false))
-                : new AdmissionDecision.Wait(WaitReason.MISPLACED_RECORD, problem);
     }
 
     private static OffsetAndMetadata positionOf(ConsumerRecord<?, ?> record) {
