@@ -68,12 +68,13 @@ public final class ProducerApp {
 
     /** The five kinds of failure (KIP-1050) say what has happened. Only the action says what to do next. */
     private static String kind(TxnResult<?> result) {
-        return result.fold(
-                value -> "Success",
-                error -> "Retriable", // a temporary error
-                error -> "RefreshRetriable", // partitionsFor has not found the topic
-                error -> "Abortable", // this transaction cannot commit
-                error -> "ApplicationRecoverable", // the client cannot recover by itself
-                error -> "InvalidConfiguration"); // a setting, a permission or a record is wrong
+        return switch (result) {
+            case TxnResult.Success<?> _ -> "Success";
+            case TxnResult.Retriable<?> _ -> "Retriable"; // a temporary error
+            case TxnResult.RefreshRetriable<?> _ -> "RefreshRetriable"; // partitionsFor has not found the topic
+            case TxnResult.Abortable<?> _ -> "Abortable"; // this transaction cannot commit
+            case TxnResult.ApplicationRecoverable<?> _ -> "ApplicationRecoverable"; // the client cannot recover alone
+            case TxnResult.InvalidConfiguration<?> _ -> "InvalidConfiguration"; // a wrong setting, ACL or record
+        };
     }
 }

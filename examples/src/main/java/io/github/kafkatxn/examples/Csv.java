@@ -47,7 +47,7 @@ public final class Csv {
         if (rows.size() > 1) {
             throw new IllegalArgumentException("a line break is not quoted in the row " + row);
         }
-        return rows.isEmpty() ? List.of("") : rows.get(0).fields();
+        return rows.isEmpty() ? List.of("") : rows.getFirst().fields();
     }
 
     /**

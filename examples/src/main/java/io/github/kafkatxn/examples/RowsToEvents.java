@@ -70,7 +70,7 @@ public final class RowsToEvents implements RecordTransform<String, String> {
     public ProducerRecord<String, String> event(ConsumerRecord<String, String> row) {
         try {
             List<String> fields = fields(row.value(), columns);
-            var event = new ProducerRecord<>(events.name(), fields.get(0), Json.object(columns, fields));
+            var event = new ProducerRecord<>(events.name(), fields.getFirst(), Json.object(columns, fields));
             event.headers().add(ROW_HEADER, String.valueOf(row.key()).getBytes(StandardCharsets.UTF_8));
             return event;
         } catch (IllegalArgumentException e) {

@@ -4,6 +4,9 @@ import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
+import io.github.kafkatxn.result.BatchResult.Committed;
+import io.github.kafkatxn.result.BatchResult.InDoubt;
+import io.github.kafkatxn.result.BatchResult.NotCommitted;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -39,10 +42,11 @@ public final class Transfers implements AutoCloseable {
             batch.send(new ProducerRecord<>("debits", null, from, amount, id));
             batch.send(new ProducerRecord<>("credits", null, to, amount, id));
         });
-        return result.fold(
-                () -> 200, // committed
-                error -> error.action() == Action.RETRY_CALL ? 503 : 500, // not committed; after 503 try again
-                error -> 504); // in doubt: the records may exist, so the client must not repeat the request
+        return switch (result) {
+            case Committed() -> 200;
+            case NotCommitted(var error) -> error.action() == Action.RETRY_CALL ? 503 : 500; // After 503, try again.
+            case InDoubt _ -> 504; // The records may exist, so the client must not repeat the request.
+        };
     }
 
     @Override

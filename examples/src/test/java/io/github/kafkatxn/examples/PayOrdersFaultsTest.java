@@ -87,7 +87,7 @@ class PayOrdersFaultsTest {
         faults.removeIf(fault -> !fault.isAllowed(true, program));
         do {
             Collections.shuffle(faults, random);
-        } while (!faults.get(0).isAllowed(false, program));
+        } while (!faults.getFirst().isAllowed(false, program));
         System.out.println("seed " + seed + ": " + faults);
 
         try (var kafka = ReferenceCluster.start()) {

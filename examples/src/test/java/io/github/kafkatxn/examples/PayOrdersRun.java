@@ -112,7 +112,7 @@ final class PayOrdersRun {
     }
 
     void stopLastInstance() {
-        Running last = instances.remove(instances.size() - 1);
+        Running last = instances.removeLast();
         last.stop().run();
         last.ended().join();
     }
@@ -135,7 +135,7 @@ final class PayOrdersRun {
 
     /** The last order is deleted with its topic, before its payment is committed. */
     void recreateInput() throws Exception {
-        expected.remove(expected.size() - 1);
+        expected.removeLast();
         create("orders", 2);
     }
 

@@ -23,7 +23,7 @@ class RowsToEventsTest {
     void writesARowAsAnObjectKeyedByItsFirstField() {
         transform(List.of("airport", "date", "speed", "cost"), "7", "JFK,1990-01-08,-12.5,");
 
-        ProducerRecord<?, ?> event = sent.get(0);
+        ProducerRecord<?, ?> event = sent.getFirst();
         assertThat(event.topic()).isEqualTo("events");
         assertThat(event.key()).isEqualTo("JFK");
         assertThat(event.value())
@@ -35,19 +35,19 @@ class RowsToEventsTest {
     @Test
     void textThatIsNoJsonNumberIsAString() {
         transform(List.of("a", "b", "c"), "1", "007,1.,1e3");
-        assertThat(sent.get(0).value()).isEqualTo("{\"a\":\"007\",\"b\":\"1.\",\"c\":\"1e3\"}");
+        assertThat(sent.getFirst().value()).isEqualTo("{\"a\":\"007\",\"b\":\"1.\",\"c\":\"1e3\"}");
     }
 
     @Test
     void aRowWithOneColumnIsNotSplit() {
         transform(List.of("text"), "1", "a, \"b\" \\ c");
-        assertThat(sent.get(0).value()).isEqualTo("{\"text\":\"a, \\\"b\\\" \\\\ c\"}");
+        assertThat(sent.getFirst().value()).isEqualTo("{\"text\":\"a, \\\"b\\\" \\\\ c\"}");
     }
 
     @Test
     void aLineBreakInAFieldIsEscaped() {
         transform(List.of("a", "b"), "1", "x,\"one\ntwo\"");
-        assertThat(sent.get(0).value()).isEqualTo("{\"a\":\"x\",\"b\":\"one\\ntwo\"}");
+        assertThat(sent.getFirst().value()).isEqualTo("{\"a\":\"x\",\"b\":\"one\\ntwo\"}");
     }
 
     @Test

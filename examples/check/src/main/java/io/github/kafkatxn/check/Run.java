@@ -124,7 +124,7 @@ final class Run {
     /** Comes last, so that the other inputs have the same offsets in all runs. */
     private void abortAnInput() throws InterruptedException {
         story.add("FAULT: Another producer writes the first input again, and aborts it.");
-        Workload.Input first = workload.inputs().get(0);
+        Workload.Input first = workload.inputs().getFirst();
         long from = story.now();
         kafka.produceAborted(first.topic(), first.key(), first.value(), first.headers());
         await(STEP, () -> isIdle(from));
@@ -174,7 +174,7 @@ final class Run {
 
     private void makeZombie(FaultRule rule) throws InterruptedException {
         story.addFault("FAULT: The last request and all later ones of instance a hang, and its session expires.");
-        Supervisor zombie = live.get(0);
+        Supervisor zombie = live.getFirst();
         FaultRule frozen = freeze(zombie);
         int sessionMillis = requestsAfter(0)
                 .map(LoggedRequest::request)

@@ -28,7 +28,7 @@ final class Story {
     /** {@return the number of the latest request} */
     long now() {
         List<LoggedRequest> log = kafka.requests().list();
-        return log.isEmpty() ? 0 : log.get(log.size() - 1).number();
+        return log.isEmpty() ? 0 : log.getLast().number();
     }
 
     void add(String text) {

@@ -4,6 +4,9 @@ import io.github.kafkatxn.payments.PaymentsApplication.Order;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
+import io.github.kafkatxn.result.BatchResult.Committed;
+import io.github.kafkatxn.result.BatchResult.InDoubt;
+import io.github.kafkatxn.result.BatchResult.NotCommitted;
 import java.time.Duration;
 import java.util.UUID;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -30,12 +33,12 @@ class OrderController {
         String id = UUID.randomUUID().toString();
         BatchResult result = transactions.run(
                 Duration.ofSeconds(20), batch -> batch.send(new ProducerRecord<>("orders", id, order)));
-        HttpStatus status = result.fold(
-                () -> HttpStatus.ACCEPTED,
-                notCommitted -> notCommitted.action() == Action.RETRY_CALL
-                        ? HttpStatus.SERVICE_UNAVAILABLE
-                        : HttpStatus.INTERNAL_SERVER_ERROR,
-                inDoubt -> HttpStatus.GATEWAY_TIMEOUT);
+        HttpStatus status = switch (result) {
+            case Committed() -> HttpStatus.ACCEPTED;
+            case NotCommitted(var error) when error.action() == Action.RETRY_CALL -> HttpStatus.SERVICE_UNAVAILABLE;
+            case NotCommitted _ -> HttpStatus.INTERNAL_SERVER_ERROR;
+            case InDoubt _ -> HttpStatus.GATEWAY_TIMEOUT;
+        };
         return ResponseEntity.status(status).body(id);
     }
 }

@@ -45,7 +45,7 @@ class PaymentsTraceTest {
             await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
                 assertThat(kafka.records("payments")).hasSize(1);
                 String[] traceparent = kafka.records("payments")
-                        .get(0)
+                        .getFirst()
                         .headers()
                         .get("traceparent")
                         .split("-", -1);

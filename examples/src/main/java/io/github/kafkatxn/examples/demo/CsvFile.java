@@ -58,7 +58,7 @@ final class CsvFile {
                 .sorted(Comparator.<CsvFile>comparingLong(file -> -file.splitRows)
                         .thenComparingInt(file -> -file.names().size()))
                 .toList();
-        CsvFile best = readings.get(0);
+        CsvFile best = readings.getFirst();
         CsvFile second = readings.get(1);
         if (best.splitRows > 0 && best.splitRows == second.splitRows) {
             throw new IllegalArgumentException(
@@ -70,7 +70,7 @@ final class CsvFile {
     }
 
     private List<String> names() {
-        return rows.isEmpty() ? List.of() : rows.get(0).fields();
+        return rows.isEmpty() ? List.of() : rows.getFirst().fields();
     }
 
     private void checkQuotes() {
@@ -102,7 +102,7 @@ final class CsvFile {
             return new Rows(List.of(), List.of());
         }
         if (names().size() != width) {
-            throw new IllegalArgumentException(line(rows.get(0)) + " does not name the " + width
+            throw new IllegalArgumentException(line(rows.getFirst()) + " does not name the " + width
                     + " columns that most lines have. Delete any line above the column names,"
                     + " and quote each field that contains the separator");
         }
@@ -138,11 +138,11 @@ final class CsvFile {
         for (String column : columns) {
             if (column.isEmpty()) {
                 throw new IllegalArgumentException("column " + (seen.size() + 1) + " has no name in "
-                        + line(rows.get(0)) + ". Name it, or delete any line above the column names");
+                        + line(rows.getFirst()) + ". Name it, or delete any line above the column names");
             }
             if (!seen.add(column)) {
                 throw new IllegalArgumentException(
-                        "two columns have the name " + column + " in " + line(rows.get(0)) + ". Rename one");
+                        "two columns have the name " + column + " in " + line(rows.getFirst()) + ". Rename one");
             }
         }
     }

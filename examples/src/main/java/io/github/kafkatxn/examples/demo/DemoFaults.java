@@ -97,7 +97,7 @@ final class DemoFaults {
     }
 
     private void killInstance() {
-        InstanceProcess victim = instances.get(0);
+        InstanceProcess victim = instances.getFirst();
         victim.kill();
         console.line("FAULT  killed " + victim + " (SIGKILL) and started it again");
         console.line("       consumers wait up to 10 s for the transaction that it has left open");

@@ -76,7 +76,7 @@ final class JobInTransaction {
         if (inFlight.isEmpty()) {
             return "done, and has left the queue";
         }
-        var job = inFlight.get(0);
+        var job = inFlight.getFirst();
         boolean held =
                 job.state() == ShareRecord.State.ACQUIRED && job.memberId().equals(worker) && job.deliveryCount() == 1;
         return job.state() + (held ? ", so the worker still holds it" : "");

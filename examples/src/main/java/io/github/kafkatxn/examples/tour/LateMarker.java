@@ -68,9 +68,9 @@ final class LateMarker {
 
             var marker = ((WriteTxnMarkersResponseData) late.answer().orElseThrow())
                     .markers()
-                    .get(0);
+                    .getFirst();
             var error =
-                    Errors.forCode(marker.topics().get(0).partitions().get(0).errorCode());
+                    Errors.forCode(marker.topics().getFirst().partitions().getFirst().errorCode());
             var paid =
                     kafka.records("payments").stream().map(TopicRecord::value).toList();
             out.printf(

@@ -65,13 +65,13 @@ final class OffsetsByTopicId {
 
             var requests =
                     kafka.requests().on(ApiKey.TXN_OFFSET_COMMIT).answered().list();
-            var last = requests.get(requests.size() - 1);
-            var topic = ((TxnOffsetCommitRequestData) last.request()).topics().get(0);
+            var last = requests.getLast();
+            var topic = ((TxnOffsetCommitRequestData) last.request()).topics().getFirst();
             var answer = ((TxnOffsetCommitResponseData) last.answer().orElseThrow())
                     .topics()
-                    .get(0);
+                    .getFirst();
             var error = expect(
-                    expectedAnswer, Errors.forCode(answer.partitions().get(0).errorCode()));
+                    expectedAnswer, Errors.forCode(answer.partitions().getFirst().errorCode()));
             String request = "v" + last.version() + (topic.name().isEmpty() ? " by topic id" : " by name");
             String outcome = error == Errors.NONE
                     ? "accepts B's offset, but the library sees the new id"

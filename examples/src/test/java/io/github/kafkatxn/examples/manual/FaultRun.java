@@ -105,7 +105,7 @@ final class FaultRun implements Runnable {
                                 running)
                         .run();
             } catch (IllegalStateException e) {
-                assertThat(e).hasMessage(errors.get(errors.size() - 1).message());
+                assertThat(e).hasMessage(errors.getLast().message());
             }
         }
         rule.awaitHit();

@@ -7,11 +7,9 @@ import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
-import io.github.kafkatxn.examples.OneTransfer;
 import io.github.kafkatxn.examples.PayOrders;
 import io.github.kafkatxn.examples.PaymentLoop;
 import io.github.kafkatxn.examples.PaymentProcessor;
-import io.github.kafkatxn.examples.PaymentService;
 import io.github.kafkatxn.examples.Transfers;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,7 +48,7 @@ class FirstExamplesTest {
 
     @Test
     void theFirstProducerWritesADebitAndACredit() throws Exception {
-        assertThat(start(OneTransfer.class).waitFor()).isZero();
+        assertThat(start(Class.forName("OneTransfer")).waitFor()).isZero();
 
         assertThat(Files.readAllLines(folder.resolve("output"))).contains("committed");
         assertThat(values("debits")).containsExactly("100");
@@ -61,7 +59,7 @@ class FirstExamplesTest {
     void theFirstProducerExitsWithAFailureIfTheCommitFails() throws Exception {
         kafka.faults().on(ApiKey.PRODUCE).topic("credits").answerWith(Errors.TOPIC_AUTHORIZATION_FAILED);
 
-        assertThat(start(OneTransfer.class).waitFor()).isOne();
+        assertThat(start(Class.forName("OneTransfer")).waitFor()).isOne();
 
         assertThat(Files.readAllLines(folder.resolve("output"))).anyMatch(line -> line.startsWith("STOP: "));
         assertThat(values("debits")).isEmpty();
@@ -71,7 +69,7 @@ class FirstExamplesTest {
     void theServiceOfTheReadmePaysAnOrder() throws Exception {
         kafka.produce("orders", "alice", "100");
 
-        processOrders(start(PaymentService.class));
+        processOrders(start(Class.forName("PaymentService")));
 
         assertThat(values("payments")).containsExactly("paid 100");
     }

@@ -39,7 +39,7 @@ final class ReadmeCode {
     }
 
     private static Map<String, String> loadPrices(List<ConsumerRecord<String, String>> orders) {
-        return Map.of(orders.get(0).value(), "100 EUR");
+        return Map.of(orders.getFirst().value(), "100 EUR");
     }
 
     static ShareProcessor shareGroup() {

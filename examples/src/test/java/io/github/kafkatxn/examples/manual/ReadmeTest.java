@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
@@ -30,8 +29,6 @@ class ReadmeTest {
     private static final Pattern FILE_LINK = Pattern.compile("]\\((?!http|#)([^)#]+)");
     private static final Pattern HEADING_LINK = Pattern.compile("]\\((?!http)([^)#]*#[^)]+)");
     private static final Pattern HEADING = Pattern.compile("^#+ (.*)", Pattern.MULTILINE);
-    private static final Pattern CLASS_NAME =
-            Pattern.compile("^(?:(?:public final )?class|public record) (\\w+)", Pattern.MULTILINE);
     private static final Pattern COMMENT_OR_STRING = Pattern.compile("//.*|(?s:/\\*.*?\\*/)|\"(?:\\\\.|[^\"\\\\])*\"");
     private static final Pattern INNERMOST_PAIR = Pattern.compile("\\(\\)|\\{}");
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -85,7 +82,7 @@ class ReadmeTest {
     @Test
     void everyBlockOfTheKotlinGuideIsCompiled() throws IOException {
         String compiled = Files.readString(
-                find(ROOT, Pattern.compile("KotlinPayments\\.kt")).get(0));
+                find(ROOT, Pattern.compile("KotlinPayments\\.kt")).getFirst());
 
         assertThat(all(KOTLIN_BLOCK, ROOT.resolve("sdk/docs/other-frameworks.md")))
                 .isNotEmpty()
@@ -109,8 +106,9 @@ class ReadmeTest {
     /** A reader pastes this block into an empty project, so it has no package, and needs no other example. */
     @Test
     void theProgramOfGettingStartedIsAWholeFile(@TempDir Path project) throws IOException {
-        assertCompilesAlone(
-                all(JAVA_BLOCK, ROOT.resolve("sdk/docs/getting-started.md")).getFirst(), project);
+        String block = all(JAVA_BLOCK, ROOT.resolve("sdk/docs/getting-started.md")).getFirst();
+
+        assertCompilesAlone("OneTransfer", block, project);
     }
 
     /** The pages quote the important lines of these programs, and tell the reader to copy the file. */
@@ -131,11 +129,11 @@ class ReadmeTest {
         Path file = find(ROOT.resolve("examples/src"), Pattern.compile(name + "\\.java"))
                 .getFirst();
 
-        assertCompilesAlone(Files.readString(file).replaceFirst("(?m)^package .*", ""), project);
+        assertCompilesAlone(name, Files.readString(file).replaceFirst("(?m)^package .*", ""), project);
     }
 
-    private static void assertCompilesAlone(String block, Path project) throws IOException {
-        Matcher name = CLASS_NAME.matcher(block);
+    private static void assertCompilesAlone(String name, String block, Path project) throws IOException {
+        Path file = Files.writeString(project.resolve(name + ".java"), block);
         assertThat(name.find()).as("the block declares a class").isTrue();
         Path file = Files.writeString(project.resolve(name.group(1) + ".java"), block);
 

@@ -13,17 +13,12 @@ import io.github.kafkatxn.result.TxnResult.Success;
 class ResultSwitch {
     static String describe(TxnResult<TransactionStats> result) {
         return switch (result) {
-            case Success<TransactionStats> done -> "committed " + done.value().records() + " records";
-            case Retriable<TransactionStats> late ->
-                "no answer yet: " + late.failure().action();
-            case RefreshRetriable<TransactionStats> moved ->
-                "outdated metadata: " + moved.failure().action();
-            case Abortable<TransactionStats> failed ->
-                "not committed: " + failed.failure().action();
-            case ApplicationRecoverable<TransactionStats> fenced ->
-                "needs a recovery: " + fenced.failure().action();
-            case InvalidConfiguration<TransactionStats> wrong ->
-                "needs a change: " + wrong.failure().message();
+            case Success(var stats) -> "committed " + stats.records() + " records";
+            case Retriable(var error) -> "no answer yet: " + error.action();
+            case RefreshRetriable(var error) -> "outdated metadata: " + error.action();
+            case Abortable(var error) -> "not committed: " + error.action();
+            case ApplicationRecoverable(var error) -> "needs a recovery: " + error.action();
+            case InvalidConfiguration(var error) -> "needs a change: " + error.message();
         };
     }
 }

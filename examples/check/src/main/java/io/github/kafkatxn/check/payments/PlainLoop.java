@@ -97,7 +97,7 @@ record PlainLoop(Mistake mistake, UnaryOperator<String> pay) implements Applicat
             });
         } else if (mistake != Mistake.NO_REWIND) {
             for (TopicPartition partition : orders.partitions()) {
-                consumer.seek(partition, orders.records(partition).get(0).offset());
+                consumer.seek(partition, orders.records(partition).getFirst().offset());
             }
         }
     }
