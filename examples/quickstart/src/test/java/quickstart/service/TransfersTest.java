@@ -29,7 +29,8 @@ class TransfersTest {
         var result = tester.process(Transfers.ORDERS, "order-1", new Order("A-1", "B-2", 250));
 
         assertEquals(
-                new Posting("A-1", 250), result.outputs(Transfers.DEBITS).getFirst().value());
+                new Posting("A-1", 250),
+                result.outputs(Transfers.DEBITS).getFirst().value());
         assertEquals(
                 new Posting("B-2", 250),
                 result.outputs(Transfers.CREDITS).getFirst().value());

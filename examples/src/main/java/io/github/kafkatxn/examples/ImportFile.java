@@ -27,6 +27,16 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * Writes each line of a file to the topic "lines", exactly once. It keeps 1,000 lines at a time, so its memory does not
  * grow with the file. Read {@code importRest} and {@code commit} first, which are the usual case. {@code run} recovers
  * from a failure, and {@code Lines} reads the file.
+ *
+ * <p>Each run continues after the imported lines, so it also imports the lines that were added or changed after them.
+ * The line ends of Windows, or a byte order mark at the start of any line, give the same records as without them. The
+ * import stops with an exception in these cases:
+ *
+ * <ul>
+ *   <li>The file has other, fewer or more lines in the imported part. The import then sends nothing.
+ *   <li>A line is not UTF-8, has a zero byte as UTF-16 does, or is too large for Kafka. The import names the line.
+ *       Correct the file, and run the import again.
+ * </ul>
  */
 @SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.
 public record ImportFile(TransactionalProducer<String, String> producer, TopicPartition checkpoints) {

@@ -23,7 +23,35 @@ import java.util.OptionalLong;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Imports each file of a folder exactly once, and moves it through the subfolder "claimed" to "done". */
+/**
+ * Imports each file of a folder exactly once, and moves it through the subfolder "claimed" to "done".
+ *
+ * <p>These files need more than one run:
+ *
+ * <ul>
+ *   <li>A file that is empty, or has no line end at its end, stays in "claimed" until a run finds it unchanged for a
+ *       minute, because {@code pay 25} could still become {@code pay 2500}.
+ *   <li>A file that grows during its import ends the run. The next run continues with that file.
+ *   <li>A file with a line that {@code ImportFile} refuses stops the run at that line. Correct the file in "claimed",
+ *       and keep its name.
+ * </ul>
+ *
+ * <p>The program names the following files, imports the others, and then ends with an exception:
+ *
+ * <ul>
+ *   <li>A file that has grown in "done". The subfolder ".sizes" keeps the number of its imported bytes.
+ *   <li>A file whose name is already in "claimed" or "done". It stays in the folder, because it is probably a second
+ *       delivery. If it repeats a claimed copy that broke off within a line, that copy waits too.
+ *   <li>A file that another program has put into "claimed", such as the backup of an editor. It is not imported,
+ *       because ".sizes" has no note for it.
+ *   <li>A relative link, or a file whose name is neither UTF-8 nor in the encoding of the locale. It stays in the
+ *       folder.
+ * </ul>
+ *
+ * <p>After a crash, the checkpoint can name a file. If that file is in "claimed" or in the folder, the next run
+ * continues after its last committed line. If it is in "done", the run only resets the checkpoint. If it is missing,
+ * the run stops with an exception, because a part of the file may not be imported.
+ */
 public record ImportFolder(ImportFile importer, Path folder, Path claimed, Path done, Path sizes) {
     private static final Duration QUIET = Duration.ofMinutes(1); // longer than a pause of a copy
     private static final String UNREADABLE = "\uFFFD"; // Java's replacement for a byte that it cannot decode

@@ -14,7 +14,7 @@ import org.apache.kafka.common.TopicPartition;
  * <p>The thread that calls {@code transact} or {@code close} calls these methods, and never during the application's
  * code. Their time counts towards {@code max.poll.interval.ms}; the loop polls between slow calls of
  * {@link #onAssigned}. If one throws, the listener hears nothing more, and the loop returns {@code STOP} before it runs
- * the code again.
+ * the code again. The state may then be wrong, so the loop stops even if the cause is an outage.
  */
 public interface LoopListener {
     /**

@@ -6,8 +6,15 @@ import java.sql.SQLException;
 import java.util.Optional;
 import javax.sql.DataSource;
 
-/** Sends one transfer for each request id, however often a client repeats the request, and at whichever instance. */
+/**
+ * Sends one transfer for each request id, however often a client repeats the request, and at whichever instance.
+ *
+ * <p>It answers a repetition as it has answered the first request, and a different request with a known id with the
+ * status 409. The client can repeat the request after any failure, also if the response to the database's commit was
+ * lost. Two requests that arrive together wait for each other at the key.
+ */
 record TransferRequests(DataSource dataSource, Outbox outbox) {
+    /** On MySQL and MariaDB, give the id the type VARBINARY(200), because their default collations ignore case. */
     static final String TABLE = """
             CREATE TABLE transfer_requests (id VARCHAR(200) PRIMARY KEY, content VARCHAR(1000) NOT NULL)
             """;

@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs an application twice without a fault, and then with each fault at each of its transactional requests. All runs
  * must commit the same outputs. Not thread-safe.
+ *
+ * <p>Each input topic has two partitions. Half of the inputs wait before the start (stage 1), and then a single one
+ * arrives (stage 2). The rest (stage 3) gets only {@code ERROR} and {@code CRASH_BEFORE}; give it keys of both
+ * partitions.
  */
 public final class ExactlyOnceCheck {
     /** A run mostly waits. */

@@ -13,8 +13,14 @@ import java.util.List;
 public record Verdict(Kind kind, String explanation, int faults, List<String> missed, List<String> cleanOutputs) {
     /** Only {@code PASSED} should pass a test. */
     public enum Kind {
+        /** All runs agree. A fault can be missed, for example because its run has used fewer transactions. */
         PASSED,
+        /** A run has an extra output, or lacks one although the offsets of all inputs are committed. */
         NOT_EXACTLY_ONCE,
+        /**
+         * Two clean runs differ, for example with different sizes of polls. Or an output topic is not named, or the
+         * application does not start, finish or stop.
+         */
         UNDECIDED
     }
 

@@ -69,8 +69,8 @@ final class LateMarker {
             var marker = ((WriteTxnMarkersResponseData) late.answer().orElseThrow())
                     .markers()
                     .getFirst();
-            var error =
-                    Errors.forCode(marker.topics().getFirst().partitions().getFirst().errorCode());
+            var error = Errors.forCode(
+                    marker.topics().getFirst().partitions().getFirst().errorCode());
             var paid =
                     kafka.records("payments").stream().map(TopicRecord::value).toList();
             out.printf(

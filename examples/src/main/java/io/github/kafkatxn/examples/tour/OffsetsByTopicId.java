@@ -71,7 +71,8 @@ final class OffsetsByTopicId {
                     .topics()
                     .getFirst();
             var error = expect(
-                    expectedAnswer, Errors.forCode(answer.partitions().getFirst().errorCode()));
+                    expectedAnswer,
+                    Errors.forCode(answer.partitions().getFirst().errorCode()));
             String request = "v" + last.version() + (topic.name().isEmpty() ? " by topic id" : " by name");
             String outcome = error == Errors.NONE
                     ? "accepts B's offset, but the library sees the new id"

@@ -20,7 +20,11 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The counter for each key of the guide to loops. */
+/**
+ * A loop that counts the orders of each key. An order that always throws becomes a dead letter, and the state never
+ * includes it. The loop sends each count to the partition of its order, so that it can load the last committed counts
+ * of one partition.
+ */
 @WithKafka
 @Timeout(120)
 class LoopStateGuideTest {

@@ -37,7 +37,7 @@ class ReadmeTest {
     private static final Pattern CODE = Pattern.compile(
             "(ReadmeCode|MigrationCode|InDoubtCommitTest|PayOrdersInDoubtTest|Transfers"
                     + "|OneTransfer|PaymentService|PaymentProcessor|PaymentLoop|ListApp|Numbering|LoopStateGuideTest"
-                    + "|ShareWorker|ShareWorkerMockTest|PayOrders|PayOrdersWithKafkaProducer|PayOrdersWithOwnPolls|ProducerRecipesTest|BadRecordGuideTest"
+                    + "|ShareWorker|ShareWorkerMockTest|PayOrders|PayOrdersWithKafkaProducer|PayOrdersWithOwnPolls|ProducerRecipesTest|PayOrdersWithDeadLetters"
                     + "|Bank|BookedIds|TransferRequests|FailoverGuideTest|BankOnMySqlContract"
                     + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|SerdesGuideTest|DatabaseTest"
                     + "|AgentApplication|SecurePayment|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|JobGuideTest|Payments|PaymentsCheckTest"
@@ -106,7 +106,8 @@ class ReadmeTest {
     /** A reader pastes this block into an empty project, so it has no package, and needs no other example. */
     @Test
     void theProgramOfGettingStartedIsAWholeFile(@TempDir Path project) throws IOException {
-        String block = all(JAVA_BLOCK, ROOT.resolve("sdk/docs/getting-started.md")).getFirst();
+        String block =
+                all(JAVA_BLOCK, ROOT.resolve("sdk/docs/getting-started.md")).getFirst();
 
         assertCompilesAlone("OneTransfer", block, project);
     }

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.examples.manual;
+package io.github.kafkatxn.examples;
 
 import static io.github.kafkatxn.result.TxnResult.repeat;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,21 +10,16 @@ import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.producer.ProducerSettings;
-import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.TxnException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -37,52 +32,11 @@ import org.junit.jupiter.api.Timeout;
 /** The guide {@code bad-records.md}. The producer refuses a record above 1,000 bytes. */
 @Timeout(120)
 @WithKafka
-@SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.
-class BadRecordGuideTest {
-    private final boolean running = true;
+class PayOrdersWithDeadLettersTest {
     private ReferenceCluster kafka;
     private KafkaConsumer<String, String> consumer;
     private TransactionalProducer<String, String> producer;
-
-    private final Map<String, Integer> refusals = new HashMap<>();
-
-    private void pay() {
-        try (var transaction = producer.beginTransaction().orElseThrow()) {
-            var sources = new ArrayList<String>(); // one entry for each send
-            for (var order : pollOrSkip(transaction, sources)) {
-                String source = order.topic() + "-" + order.partition() + "@" + order.offset();
-                sources.add(source);
-                switch (refusals.getOrDefault(source, 0)) {
-                    case 0 -> transaction.send(new ProducerRecord<>("payments", order.key(), "paid " + order.value()));
-                    case 1 -> transaction.send(new ProducerRecord<>("orders-dead", source, order.value()));
-                    default -> transaction.send(new ProducerRecord<>("orders-dead", source, "see the input"));
-                }
-            }
-            var result = repeat(transaction::commit, () -> running);
-            var refused = transaction.refusedRecord();
-            if (refused.isPresent() && refusals.merge(sources.get(refused.getAsInt()), 1, Integer::sum) <= 2) {
-                return; // The next poll returns the same orders.
-            }
-            result.orElseThrow();
-            sources.forEach(refusals::remove);
-        }
-    }
-
-    private ConsumerRecords<String, String> pollOrSkip(Transaction<String, String> transaction, List<String> sources) {
-        try {
-            return transaction.poll(consumer, Duration.ofSeconds(1));
-        } catch (RecordDeserializationException e) {
-            String source = e.topicPartition() + "@" + e.offset();
-            sources.add(source);
-            transaction.send(new ProducerRecord<>("orders-dead", source, "see the input"));
-            try {
-                consumer.seek(e.topicPartition(), e.offset() + 1); // The commit adds this offset.
-            } catch (IllegalStateException lost) { // With group.protocol=consumer, a partition can go at any time.
-                transaction.fail(lost);
-            }
-            return ConsumerRecords.empty();
-        }
-    }
+    private PayOrdersWithDeadLetters orders;
 
     @BeforeEach
     void connect(ReferenceCluster cluster) {
@@ -95,7 +49,7 @@ class BadRecordGuideTest {
                 .property("linger.ms", 1_000)
                 .property("max.request.size", 1_000);
         producer = TransactionalProducer.create(settings.build(), StringSerializer::new, StringSerializer::new);
-        repeat(producer::init, () -> running).orElseThrow();
+        repeat(producer::init, () -> true).orElseThrow();
         properties.putAll(Map.of("group.id", "payment-service", "enable.auto.commit", false));
         properties.putAll(Map.of("isolation.level", "read_committed", "auto.offset.reset", "earliest"));
         properties.put("fetch.max.wait.ms", 20);
@@ -106,6 +60,7 @@ class BadRecordGuideTest {
             return new String(data, StandardCharsets.UTF_8);
         });
         consumer.assign(List.of(new TopicPartition("orders", 0)));
+        orders = new PayOrdersWithDeadLetters(consumer, producer, () -> true);
     }
 
     @AfterEach
@@ -132,7 +87,7 @@ class BadRecordGuideTest {
         assertThat(kafka.records("orders-dead"))
                 .map(letter -> letter.key() + ": " + letter.value())
                 .containsExactly("orders-0@30: 30", "orders-0@60: see the input");
-        assertThat(refusals).isEmpty();
+        assertThat(orders.refusals).isEmpty();
     }
 
     @Test
@@ -153,12 +108,12 @@ class BadRecordGuideTest {
         assertThatExceptionOfType(TxnException.class)
                 .isThrownBy(() -> payUntil(3))
                 .matches(e -> e.error().recordLevel());
-        assertThat(refusals).isEmpty();
+        assertThat(orders.refusals).isEmpty();
     }
 
     private void payUntil(int payments) {
         await().atMost(Duration.ofMinutes(1)).pollInSameThread().until(() -> {
-            pay();
+            orders.pay();
             return kafka.records("payments").size() >= payments;
         });
     }
