@@ -48,7 +48,7 @@ class FirstExamplesTest {
 
     @Test
     void theFirstProducerWritesADebitAndACredit() throws Exception {
-        assertThat(start(Class.forName("OneTransfer")).waitFor()).isZero();
+        assertThat(startSource("OneTransfer").waitFor()).isZero();
 
         assertThat(Files.readAllLines(folder.resolve("output"))).contains("committed");
         assertThat(values("debits")).containsExactly("100");
@@ -59,7 +59,7 @@ class FirstExamplesTest {
     void theFirstProducerExitsWithAFailureIfTheCommitFails() throws Exception {
         kafka.faults().on(ApiKey.PRODUCE).topic("credits").answerWith(Errors.TOPIC_AUTHORIZATION_FAILED);
 
-        assertThat(start(Class.forName("OneTransfer")).waitFor()).isOne();
+        assertThat(startSource("OneTransfer").waitFor()).isOne();
 
         assertThat(Files.readAllLines(folder.resolve("output"))).anyMatch(line -> line.startsWith("STOP: "));
         assertThat(values("debits")).isEmpty();
@@ -69,7 +69,7 @@ class FirstExamplesTest {
     void theServiceOfTheReadmePaysAnOrder() throws Exception {
         kafka.produce("orders", "alice", "100");
 
-        processOrders(start(Class.forName("PaymentService")));
+        processOrders(startSource("PaymentService"));
 
         assertThat(values("payments")).containsExactly("paid 100");
     }
@@ -168,12 +168,21 @@ class FirstExamplesTest {
         }
     }
 
+    /** The compact source files are outside of {@code src/main/java}, because the formatter cannot parse them. */
+    private Process startSource(String name) throws IOException {
+        return launch("src/main/programs/" + name + ".java");
+    }
+
     private Process start(Class<?> application, String... furtherArguments) throws IOException {
+        return launch(application.getName(), furtherArguments);
+    }
+
+    private Process launch(String main, String... furtherArguments) throws IOException {
         var command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-cp",
                 System.getProperty("java.class.path"),
-                application.getName(),
+                main,
                 kafka.bootstrapServers()));
         command.addAll(List.of(furtherArguments));
         return new ProcessBuilder(command)
