@@ -135,8 +135,6 @@ class ReadmeTest {
 
     private static void assertCompilesAlone(String name, String block, Path project) throws IOException {
         Path file = Files.writeString(project.resolve(name + ".java"), block);
-        assertThat(name.find()).as("the block declares a class").isTrue();
-        Path file = Files.writeString(project.resolve(name.group(1) + ".java"), block);
 
         var messages = new ByteArrayOutputStream();
         String classPath = System.getProperty("java.class.path");
