@@ -48,7 +48,7 @@ class FirstExamplesTest {
 
     @Test
     void theFirstProducerWritesADebitAndACredit() throws Exception {
-        assertThat(startSource("OneTransfer").waitFor()).isZero();
+        assertThat(launch("OneTransfer").waitFor()).isZero();
 
         assertThat(Files.readAllLines(folder.resolve("output"))).contains("committed");
         assertThat(values("debits")).containsExactly("100");
@@ -59,7 +59,7 @@ class FirstExamplesTest {
     void theFirstProducerExitsWithAFailureIfTheCommitFails() throws Exception {
         kafka.faults().on(ApiKey.PRODUCE).topic("credits").answerWith(Errors.TOPIC_AUTHORIZATION_FAILED);
 
-        assertThat(startSource("OneTransfer").waitFor()).isOne();
+        assertThat(launch("OneTransfer").waitFor()).isOne();
 
         assertThat(Files.readAllLines(folder.resolve("output"))).anyMatch(line -> line.startsWith("STOP: "));
         assertThat(values("debits")).isEmpty();
@@ -69,7 +69,7 @@ class FirstExamplesTest {
     void theServiceOfTheReadmePaysAnOrder() throws Exception {
         kafka.produce("orders", "alice", "100");
 
-        processOrders(startSource("PaymentService"));
+        processOrders(launch("PaymentService"));
 
         assertThat(values("payments")).containsExactly("paid 100");
     }
@@ -166,11 +166,6 @@ class FirstExamplesTest {
             var groups = admin.describeConsumerGroups(List.of(GROUP)).all().get();
             assertThat(groups.get(GROUP).members()).as("after a graceful stop").isEmpty();
         }
-    }
-
-    /** The compact source files are outside of {@code src/main/java}, because the formatter cannot parse them. */
-    private Process startSource(String name) throws IOException {
-        return launch("src/main/programs/" + name + ".java");
     }
 
     private Process start(Class<?> application, String... furtherArguments) throws IOException {

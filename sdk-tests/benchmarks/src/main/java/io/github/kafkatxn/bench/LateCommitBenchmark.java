@@ -72,7 +72,7 @@ final class LateCommitBenchmark {
             try (var held = kafka.relay().holdResponses(ApiKeys.END_TXN, subject.producerClientId())) {
                 new Thread(instance, "payments").start();
                 held.await();
-                Thread.sleep(SILENCE.toMillis());
+                Thread.sleep(SILENCE);
             }
             orders.send(new ProducerRecord<>("orders", "key", "2")).get();
             List<String> payments = readUntil("paid 2", kafka);

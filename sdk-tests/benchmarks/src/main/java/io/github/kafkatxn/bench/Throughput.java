@@ -55,7 +55,7 @@ final class Throughput {
 
     private long measure(long records) throws Exception {
         nextCommit(0);
-        Thread.sleep(SKIPPED.toMillis());
+        Thread.sleep(SKIPPED);
         Commit first = nextCommit(Math.min(records - 1, broker.committedOffsets(group)));
         long longest = LONGEST.toNanos();
         if (first.records >= records) {

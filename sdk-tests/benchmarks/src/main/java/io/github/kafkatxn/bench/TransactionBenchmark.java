@@ -137,7 +137,7 @@ final class TransactionBenchmark {
         List<BackgroundLoop> loops = writers.stream()
                 .map(writer -> BackgroundLoop.start("warm-up", writer.commitOne()::run))
                 .toList();
-        Thread.sleep(time.plus(ROUND).toMillis());
+        Thread.sleep(time.plus(ROUND));
         loops.forEach(BackgroundLoop::close);
     }
 

@@ -13,6 +13,7 @@ void main(String[] args) {
     }
 }
 
+@SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.
 TxnResult<?> transfer(String servers) {
     var settings = ProducerSettings.builder()
             .bootstrapServers(servers)
