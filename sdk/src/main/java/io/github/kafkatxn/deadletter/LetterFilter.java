@@ -21,7 +21,7 @@ public final class LetterFilter {
 
     /** {@return a filter for all dead letters of the group} */
     public static LetterFilter all() {
-        return new LetterFilter(null, letter -> true);
+        return new LetterFilter(null, _ -> true);
     }
 
     /**

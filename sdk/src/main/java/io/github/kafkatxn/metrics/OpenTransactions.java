@@ -25,7 +25,7 @@ final class OpenTransactions {
     /** {@return true the first time that the commit of this transaction is in doubt} */
     boolean toInDoubt(String transactionalId) {
         Open before = open.get(transactionalId);
-        open.computeIfPresent(transactionalId, (id, transaction) -> new Open(transaction.sinceNanos, true));
+        open.computeIfPresent(transactionalId, (_, transaction) -> new Open(transaction.sinceNanos, true));
         return before == null || !before.inDoubt;
     }
 

@@ -42,8 +42,8 @@ public class OutageException extends RuntimeException {
     }
 
     /**
-     * Reports an outage whose end the other system has named, for example in the HTTP header {@code Retry-After}.
-     * That header has seconds or a date.
+     * Reports an outage whose end the other system has named, for example in the HTTP header {@code Retry-After}. That
+     * header has seconds or a date.
      *
      * @param message what has failed, for the log
      * @param cause the exception behind it, or null

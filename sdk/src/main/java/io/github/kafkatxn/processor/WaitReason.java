@@ -3,8 +3,8 @@ package io.github.kafkatxn.processor;
 /**
  * Why a partition does not advance. Later versions can add reasons.
  *
- * <p>A loop has only the reasons {@link #RETRY}, {@link #OUTAGE}, {@link #TOO_MANY_DEAD_LETTERS}, {@link
- * #SLOW_TRANSFORM}, {@link #COMMIT}, {@link #OPEN_TRANSACTION} and {@link #PAUSED}.
+ * <p>A loop has only the reasons {@link #RETRY}, {@link #OUTAGE}, {@link #TOO_MANY_DEAD_LETTERS},
+ * {@link #SLOW_TRANSFORM}, {@link #COMMIT}, {@link #OPEN_TRANSACTION} and {@link #PAUSED}.
  */
 public enum WaitReason {
     /**
@@ -49,8 +49,8 @@ public enum WaitReason {
     /**
      * The record has its outputs, but the brokers have not committed them yet.
      *
-     * <p>Check the brokers and their quotas. Slow brokers need longer timeouts; see "Slow brokers" in {@code
-     * reference/settings.md}.
+     * <p>Check the brokers and their quotas. Slow brokers need longer timeouts; see "Slow brokers" in
+     * {@code reference/settings.md}.
      */
     COMMIT,
     /**

@@ -64,7 +64,7 @@ final class ApplicationState {
     }
 
     <T> TxnResult<T> fit(TxnResult<T> result) {
-        return result.fold(value -> result, error -> TxnResult.failure(fit(error)));
+        return result.fold(_ -> result, error -> TxnResult.failure(fit(error)));
     }
 
     /** {@return the error with a new link, which nobody has read} */

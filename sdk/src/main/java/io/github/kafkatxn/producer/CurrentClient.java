@@ -167,7 +167,7 @@ final class CurrentClient<K, V> {
     private static void pause(Duration time, CountDownLatch closed) {
         try {
             var _ = closed.await(time.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }

@@ -104,7 +104,7 @@ public final class ApacheKafka implements AutoCloseable {
 
     /** Returns {@code host:port} of all brokers, separated by commas. A restart does not change it. */
     public String bootstrapServers() {
-        return nodes.bootstrapServers(broker -> true);
+        return nodes.bootstrapServers(_ -> true);
     }
 
     /** Returns the ids of all brokers, running or not: 1 to n. */

@@ -41,9 +41,9 @@ final class DelayedOutput {
                 }
                 out.write(frame.bytes);
             }
-        } catch (IOException e) {
+        } catch (IOException _) {
             // The receiver has closed the connection.
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         } finally {
             onEnd.run();

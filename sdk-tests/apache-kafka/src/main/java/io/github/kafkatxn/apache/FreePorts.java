@@ -51,7 +51,7 @@ final class FreePorts {
         try {
             socket.bind(new InetSocketAddress(loopback(), port));
             bound.add(socket);
-        } catch (BindException taken) {
+        } catch (BindException _) {
             socket.close();
         }
     }

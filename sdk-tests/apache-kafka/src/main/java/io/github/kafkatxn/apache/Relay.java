@@ -98,7 +98,7 @@ public final class Relay {
                 if (closed) {
                     connection.close();
                 }
-            } catch (IOException e) {
+            } catch (IOException _) {
                 // The broker does not run, or the relay is closed. The client sees a closed connection.
                 if (client != null) {
                     RelayedConnection.closeQuietly(client);

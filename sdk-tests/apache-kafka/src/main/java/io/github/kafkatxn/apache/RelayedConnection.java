@@ -66,7 +66,7 @@ final class RelayedConnection {
     static void closeQuietly(Closeable socket) {
         try {
             socket.close();
-        } catch (IOException e) {
+        } catch (IOException _) {
             // The relay does not use the socket any more.
         }
     }
@@ -87,7 +87,7 @@ final class RelayedConnection {
                 forwardFrames(new DataInputStream(new BufferedInputStream(from.getInputStream())), to, handler);
             } catch (IOException e) {
                 log.debug("Connection closed or invalid frame received; closing both connections", e);
-            } catch (InterruptedException e) {
+            } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
             } finally {
                 onEnd.run();

@@ -41,7 +41,7 @@ final class BackgroundLoop implements AutoCloseable {
         closed = true;
         try {
             thread.join();
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         Exception thrown = failure;

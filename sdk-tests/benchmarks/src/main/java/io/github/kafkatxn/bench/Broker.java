@@ -92,7 +92,7 @@ final class Broker implements AutoCloseable {
     String newTopicWithOneLeader(String prefix, int count) throws Exception {
         List<Integer> replicas = brokerIds();
         Map<Integer, List<Integer>> assignment =
-                IntStream.range(0, count).boxed().collect(Collectors.toMap(p -> p, p -> replicas));
+                IntStream.range(0, count).boxed().collect(Collectors.toMap(p -> p, _ -> replicas));
         return create(new NewTopic(newName(prefix), assignment), count);
     }
 
@@ -126,7 +126,7 @@ final class Broker implements AutoCloseable {
     /** {@return the sum of the end offsets of a topic} Transaction markers also have offsets. */
     long endOffsets(String topic) throws Exception {
         Map<TopicPartition, OffsetSpec> latest =
-                partitions(topic).stream().collect(Collectors.toMap(p -> p, p -> OffsetSpec.latest()));
+                partitions(topic).stream().collect(Collectors.toMap(p -> p, _ -> OffsetSpec.latest()));
         return admin
                 .listOffsets(latest, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED))
                 .all()

@@ -59,7 +59,7 @@ final class PeerPayments {
                     payOnePoll(consumer, producer);
                 } catch (ProducerFencedException | FencedInstanceIdException | OutOfOrderSequenceException fatal) {
                     throw fatal;
-                } catch (KafkaException e) {
+                } catch (KafkaException _) {
                     producer.abortTransaction();
                     var committed = consumer.committed(consumer.assignment());
                     for (TopicPartition partition : consumer.assignment()) {

@@ -54,7 +54,7 @@ record Rounds<T>(Map<String, List<T>> results) {
         Map<String, List<T>> results = new HashMap<>();
         for (int round = 1; round <= rounds; round++) {
             round(title + ", round " + round + " of " + rounds, order)
-                    .forEach((name, result) -> results.computeIfAbsent(name, key -> new ArrayList<>())
+                    .forEach((name, result) -> results.computeIfAbsent(name, _ -> new ArrayList<>())
                             .add(result));
         }
         return new Rounds<>(results);

@@ -56,7 +56,7 @@ final class ShapesBenchmark {
         candidates.put(
                 Candidate.RECORD_LOOP.id,
                 () -> speed(each, input, outputs -> LoopCopy.oneAtATime(inTurn(outputs), each.hooks)));
-        candidates.put(Candidate.PLAIN.id, () -> speed(each, input, outputs -> Candidate.PLAIN.copy(each.shape)));
+        candidates.put(Candidate.PLAIN.id, () -> speed(each, input, _ -> Candidate.PLAIN.copy(each.shape)));
         Rounds<Long> measured = Rounds.run(each.name + ", records/s", rounds, candidates);
         broker.deleteTopic(input);
         for (String id : candidates.keySet()) {
@@ -82,7 +82,7 @@ final class ShapesBenchmark {
     private static Function<String, RecordTransform<byte[], byte[]>> inTurn(List<String> names) {
         List<Topic<byte[], byte[]>> topics =
                 names.stream().map(ProcessorCopy::bytes).toList();
-        return first -> (record, outputs) ->
+        return _ -> (record, outputs) ->
                 outputs.send(topics.get((int) (record.offset() % topics.size())), record.key(), record.value());
     }
 }

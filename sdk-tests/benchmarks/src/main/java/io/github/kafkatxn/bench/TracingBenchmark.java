@@ -84,7 +84,7 @@ final class TracingBenchmark {
 
     /** Has a tracer and timers, as in a Spring Boot application with Actuator. */
     private static ObservationRegistry registry(OpenTelemetry sdk) {
-        Tracer tracer = new OtelTracer(sdk.getTracer("bench"), new OtelCurrentTraceContext(), event -> {});
+        Tracer tracer = new OtelTracer(sdk.getTracer("bench"), new OtelCurrentTraceContext(), _ -> {});
         Propagator propagator = new OtelPropagator(sdk.getPropagators(), sdk.getTracer("bench"));
         ObservationRegistry registry = ObservationRegistry.create();
         registry.observationConfig()

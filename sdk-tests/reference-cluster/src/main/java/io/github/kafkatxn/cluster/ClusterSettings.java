@@ -226,7 +226,7 @@ public final class ClusterSettings {
          * @return this
          */
         public Builder maxVersion(int node, ApiKey key, int highest) {
-            nodeCaps.computeIfAbsent(node, id -> new TreeMap<>()).put(key.id(), version(key, highest));
+            nodeCaps.computeIfAbsent(node, _ -> new TreeMap<>()).put(key.id(), version(key, highest));
             return this;
         }
 

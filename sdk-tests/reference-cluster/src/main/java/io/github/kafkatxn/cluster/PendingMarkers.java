@@ -33,7 +33,7 @@ final class PendingMarkers {
 
     /** Waits up to 2 seconds for the markers of all partitions. */
     void awaitAll() {
-        awaitMarkers(transaction -> true, BRIEFLY);
+        awaitMarkers(_ -> true, BRIEFLY);
     }
 
     void awaitCommits(Duration limit) {

@@ -210,7 +210,7 @@ final class ClusterSnapshot {
     private List<Map<String, Object>> transactions(List<TransactionStep> steps) {
         Map<String, List<Map<String, Object>>> byId = new TreeMap<>();
         for (TransactionStep step : steps) {
-            byId.computeIfAbsent(step.transactionalId(), id -> new ArrayList<>())
+            byId.computeIfAbsent(step.transactionalId(), _ -> new ArrayList<>())
                     .add(Map.of(
                             "state",
                             step.state(),

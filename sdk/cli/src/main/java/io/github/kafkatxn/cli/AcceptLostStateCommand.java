@@ -22,8 +22,9 @@ final class AcceptLostStateCommand extends LetterCommand {
         if (json) {
             new Json().put("dryRun", !execute).print(terminal);
         } else if (execute) {
-            terminal.line("Dead letters whose state was lost are available again. List them, and discard those that were"
-                    + " already replayed.");
+            terminal.line(
+                    "Dead letters whose state was lost are available again. List them, and discard those that were"
+                            + " already replayed.");
         } else {
             terminal.line("Dry run: --execute would make the dead letters whose state is lost available again, although"
                     + " they may have been replayed.");

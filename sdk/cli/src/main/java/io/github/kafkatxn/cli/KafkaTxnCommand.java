@@ -67,7 +67,7 @@ public final class KafkaTxnCommand {
             int code = new CommandLine(new KafkaTxnCommand())
                     .setExpandAtFiles(false) // A key can begin with @.
                     .setOut(new PrintWriter(terminal.out()))
-                    .setParameterExceptionHandler((mistake, all) -> report(terminal, usage(mistake)))
+                    .setParameterExceptionHandler((mistake, _) -> report(terminal, usage(mistake)))
                     .setExecutionStrategy(parsed -> {
                         if (CommandLine.printHelpIfRequested(parsed)) {
                             return Exit.OK;
@@ -95,7 +95,7 @@ public final class KafkaTxnCommand {
             return command.execute(terminal);
         } catch (RuntimeException e) {
             return report(terminal, Failure.of(e));
-        } catch (OutOfMemoryError e) {
+        } catch (OutOfMemoryError _) {
             return report(terminal, new Failure(Exit.FAILED, "The heap is full. Start java with a larger -Xmx"));
         } catch (LinkageError e) {
             return report(terminal, new Failure(Exit.FAILED, Causes.withAll("Could not load a class: " + e, e)));

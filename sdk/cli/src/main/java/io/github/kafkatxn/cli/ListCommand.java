@@ -15,7 +15,11 @@ final class ListCommand extends LetterCommand {
     @Mixin
     private Selection selection = new Selection();
 
-    @Option(names = "--limit", paramLabel = "N", order = 30, description = "The most dead letters to list. Default: all.")
+    @Option(
+            names = "--limit",
+            paramLabel = "N",
+            order = 30,
+            description = "The most dead letters to list. Default: all.")
     private long limit = Long.MAX_VALUE;
 
     @Override

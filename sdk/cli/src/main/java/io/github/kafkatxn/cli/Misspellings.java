@@ -68,7 +68,7 @@ final class Misspellings {
     private Optional<String> mechanism() {
         String protocol = String.valueOf(properties.get(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG));
         return Optional.ofNullable(properties.get(SaslConfigs.SASL_MECHANISM))
-                .filter(given -> letters(protocol).startsWith("SASL"))
+                .filter(_ -> letters(protocol).startsWith("SASL"))
                 .map(Object::toString);
     }
 

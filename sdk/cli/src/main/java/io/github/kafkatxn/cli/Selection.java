@@ -78,7 +78,11 @@ final class Selection {
     @Option(names = "--key", paramLabel = "TEXT", order = 25, description = "Only the dead letters with this key.")
     private @Nullable String key;
 
-    @Option(names = "--key-hex", paramLabel = "HEX", order = 26, description = "Only the dead letters with this binary key.")
+    @Option(
+            names = "--key-hex",
+            paramLabel = "HEX",
+            order = 26,
+            description = "Only the dead letters with this binary key.")
     private @Nullable String keyHex;
 
     /** Whether {@link #exception} selects only the class with exactly this name. */
@@ -168,8 +172,9 @@ final class Selection {
     static void checkId(String id) {
         try {
             LetterFilter.of(List.of(id));
-        } catch (IllegalArgumentException e) {
-            throw new Failure(Exit.USAGE, "'" + id + "' is not the id of a dead letter. \"letters list\" shows the ids");
+        } catch (IllegalArgumentException _) {
+            throw new Failure(
+                    Exit.USAGE, "'" + id + "' is not the id of a dead letter. \"letters list\" shows the ids");
         }
     }
 
@@ -181,7 +186,7 @@ final class Selection {
     /** @param eachLetter runs for each letter that the filter examines */
     LetterFilter filter(Terminal terminal, Runnable eachLetter) {
         AtomicLong examined = new AtomicLong();
-        LetterFilter filter = (ids == null ? LetterFilter.all() : LetterFilter.of(ids)).matching(letter -> {
+        LetterFilter filter = (ids == null ? LetterFilter.all() : LetterFilter.of(ids)).matching(_ -> {
             eachLetter.run();
             terminal.progress("dead letters read", examined.incrementAndGet());
             return true;

@@ -40,7 +40,7 @@ final class StopSignal implements AutoCloseable {
                 worker.interrupt();
                 closed.await(WAIT_SECONDS, TimeUnit.SECONDS);
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
@@ -50,7 +50,7 @@ final class StopSignal implements AutoCloseable {
         closed.countDown();
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
-        } catch (IllegalStateException shuttingDown) {
+        } catch (IllegalStateException _) {
             // The hook is running, and the latch has released it.
         }
     }

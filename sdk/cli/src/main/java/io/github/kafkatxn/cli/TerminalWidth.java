@@ -40,9 +40,9 @@ final class TerminalWidth {
             } finally {
                 stty.destroy();
             }
-        } catch (IOException noStty) {
+        } catch (IOException _) {
             return "";
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             return "";
         }

@@ -130,7 +130,7 @@ public final class Database {
         for (String statement : schema.replace(DEFAULT_PREFIX, "#").split(";\\s*", 0)) {
             try {
                 inTransaction(sql -> sql.update(statement));
-            } catch (SQLException e) {
+            } catch (SQLException _) {
                 // IF NOT EXISTS fails without the permission CREATE, or if another instance creates the table now.
                 if (!exists(statement.replaceFirst("(?s).*IF NOT EXISTS (#\\w+).*", "$1"))) {
                     inTransaction(sql -> sql.update(statement));
@@ -176,9 +176,9 @@ public final class Database {
 
     private boolean exists(String table) {
         try {
-            inTransaction(sql -> sql.query("SELECT 1 FROM " + table + " WHERE 1 = 0", row -> true));
+            inTransaction(sql -> sql.query("SELECT 1 FROM " + table + " WHERE 1 = 0", _ -> true));
             return true;
-        } catch (SQLException e) {
+        } catch (SQLException _) {
             return false;
         }
     }
@@ -203,7 +203,7 @@ public final class Database {
     /** The same with an isolation level. Only the transactions of a framework ask for one. */
     JdbcTransaction begin(int isolation) throws SQLException {
         return ManagedDataSources.find(dataSource)
-                .orElse(level -> new ConnectionTransaction(dataSource))
+                .orElse(_ -> new ConnectionTransaction(dataSource))
                 .begin(isolation);
     }
 

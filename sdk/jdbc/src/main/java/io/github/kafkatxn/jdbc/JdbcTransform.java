@@ -222,7 +222,7 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
     public void checkTables() {
         try (JdbcTransaction transaction = connect()) {
             new Sql(transaction.connection(), database.tablePrefix)
-                    .query("SELECT 1 FROM #positions, #outputs WHERE 1 = 0", row -> true);
+                    .query("SELECT 1 FROM #positions, #outputs WHERE 1 = 0", _ -> true);
         } catch (SQLException e) {
             throw database.failure("read the positions and outputs", e);
         }

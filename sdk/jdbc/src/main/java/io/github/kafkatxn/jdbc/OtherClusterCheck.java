@@ -70,7 +70,7 @@ final class OtherClusterCheck {
 
     private Optional<String> answer() {
         if (admin == null) {
-            admin = ClusterAdmin.lasting(client.connection(), waited -> false);
+            admin = ClusterAdmin.lasting(client.connection(), _ -> false);
         }
         if (question == null) {
             question = admin.clusterId(Deadline.in(Timeouts.forQueries(client.values())))

@@ -50,7 +50,7 @@ final class OutboxSchema {
         List<String> others = new ArrayList<>();
         String found = database.inPlainTransaction(sql -> {
             searched = currentSchema(sql);
-            sql.query("SELECT 1 FROM #outbox WHERE 1 = 0", row -> true);
+            sql.query("SELECT 1 FROM #outbox WHERE 1 = 0", _ -> true);
             List<String> own = schemaOfTable(sql);
             schemasWithTable(sql).stream()
                     .filter(schema -> !own.isEmpty() && !own.contains(schema))

@@ -61,8 +61,7 @@ final class OutboxSerializer implements AutoCloseable {
         ContextHeaders context = hooks.capture(name);
         byte[] encoded;
         LockedSerdes sameName = topics.computeIfAbsent(
-                name,
-                absent -> new LockedSerdes(new TopicSerdes("the outbox", properties, Map.of()), new ReentrantLock()));
+                name, _ -> new LockedSerdes(new TopicSerdes("the outbox", properties, Map.of()), new ReentrantLock()));
         if (extraTopics.get() >= TopicSerdes.MAX_TOPICS) {
             closeUnlockedSerdes();
         }

@@ -141,7 +141,7 @@ final class OutboxTables {
                     name + "/" + UUID.randomUUID()));
         } catch (SQLException e) {
             // Another relay may have inserted the row at the same time.
-            if (schema.inTransaction(sql -> sql.query("SELECT 1 FROM #relay", row -> true))
+            if (schema.inTransaction(sql -> sql.query("SELECT 1 FROM #relay", _ -> true))
                     .isEmpty()) {
                 throw e;
             }

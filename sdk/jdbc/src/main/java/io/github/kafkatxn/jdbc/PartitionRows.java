@@ -152,8 +152,7 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
 
     boolean hasReached(Sql sql, long position) throws SQLException {
         String query = "SELECT 1 FROM #positions" + WHERE + " AND next_offset >= ? FOR UPDATE";
-        return !sql.query(query, row -> true, group, topicId, partition, position)
-                .isEmpty();
+        return !sql.query(query, _ -> true, group, topicId, partition, position).isEmpty();
     }
 
     Optional<byte[]> outputsAfter(Sql sql, long offset) throws SQLException {

@@ -84,7 +84,7 @@ final class PositionHandover {
     /** @param column {@code topic_name} or {@code topic_id} */
     static boolean isMarked(Sql sql, String group, String column, String value) throws SQLException {
         String marked = "SELECT 1 FROM #positions WHERE group_id = ? AND " + column + " = ? AND lock_id = ? LIMIT 1";
-        return !sql.query(marked, row -> true, group, value, HANDED_OVER).isEmpty();
+        return !sql.query(marked, _ -> true, group, value, HANDED_OVER).isEmpty();
     }
 
     static Set<Uuid> markedIds(Sql sql, String group) throws SQLException {

@@ -34,7 +34,7 @@ final class RelayedDatabases {
         if (urls.isEmpty() || urls.contains(url(sql))) {
             return;
         }
-        if (sql.query("SELECT 1 FROM #relay", row -> true).isEmpty()) {
+        if (sql.query("SELECT 1 FROM #relay", _ -> true).isEmpty()) {
             throw new IllegalStateException("No relay would send this record: the connection has another URL than the"
                     + " data source of the outbox, and no relay has run in its database. Give each database, such as"
                     + " each target of a routing DataSource, its own Outbox, and start it before the first request");

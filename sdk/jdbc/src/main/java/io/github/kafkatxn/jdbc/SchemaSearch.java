@@ -44,7 +44,7 @@ final class SchemaSearch {
             while (!closed && !locate()) {
                 wakeUp.take();
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }

@@ -57,7 +57,7 @@ record Sql(Connection connection, String tablePrefix) {
     boolean delaysWritesToH2File() throws SQLException {
         String delayed = "SELECT 1 FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = 'WRITE_DELAY'"
                 + " AND SETTING_VALUE <> '0' AND DATABASE_PATH() IS NOT NULL";
-        return product().equals("H2") && !query(delayed, row -> true).isEmpty();
+        return product().equals("H2") && !query(delayed, _ -> true).isEmpty();
     }
 
     /**
@@ -69,7 +69,7 @@ record Sql(Connection connection, String tablePrefix) {
             query(
                     "SELECT set_config('synchronous_commit', 'on', true)"
                             + " WHERE current_setting('synchronous_commit') = 'off'",
-                    row -> true);
+                    _ -> true);
         }
     }
 

@@ -64,7 +64,7 @@ final class StrandedRows {
             do {
                 prefixes.removeIf(prefix -> closed.getCount() == 0 || !check(prefix));
             } while (!prefixes.isEmpty() && !closed.await(pause, TimeUnit.MILLISECONDS));
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }

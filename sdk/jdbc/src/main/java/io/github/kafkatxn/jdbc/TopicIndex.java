@@ -45,7 +45,7 @@ final class TopicIndex {
     private static boolean existsInPostgres(Sql sql) throws SQLException {
         String query = "SELECT 1 FROM pg_index WHERE indrelid = ?::regclass AND indisvalid"
                 + " AND pg_get_indexdef(indexrelid) LIKE '% USING btree (topic_name, id)'";
-        return !sql.query(query, row -> true, sql.tablePrefix() + "outbox").isEmpty();
+        return !sql.query(query, _ -> true, sql.tablePrefix() + "outbox").isEmpty();
     }
 
     private static boolean existsInMySql(Sql sql) throws SQLException {

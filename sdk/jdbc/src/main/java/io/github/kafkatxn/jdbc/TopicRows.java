@@ -34,7 +34,7 @@ record TopicRows(String group, String topicId, String topic) {
     @SuppressWarnings("MixedMutabilityReturnType") // Callers only read the result.
     Map<String, Long> formerIds(Sql sql) throws SQLException {
         // An id that was handed over is no move. The command that accepts a move would clear its marks.
-        if (!sql.query("SELECT 1" + USED + " AND topic_id = ? LIMIT 1", row -> true, group, topicId)
+        if (!sql.query("SELECT 1" + USED + " AND topic_id = ? LIMIT 1", _ -> true, group, topicId)
                         .isEmpty()
                 || PositionHandover.isMarked(sql, group, "topic_id", topicId)) {
             return Map.of();
@@ -63,7 +63,7 @@ record TopicRows(String group, String topicId, String topic) {
     /** A partition without a row has no mark of its own. */
     void requireNotLeft(Sql sql) throws SQLException {
         String marked = "SELECT 1 FROM #positions WHERE group_id = ? AND topic_id = ? AND lock_id = ? LIMIT 1";
-        if (!sql.query(marked, row -> true, group, topicId, LEFT).isEmpty()) {
+        if (!sql.query(marked, _ -> true, group, topicId, LEFT).isEmpty()) {
             throw left(sql.tablePrefix());
         }
     }
@@ -97,7 +97,7 @@ record TopicRows(String group, String topicId, String topic) {
                         found.getString(1),
                         new TopicIdPartition(parse(found.getString(2)), found.getInt(3), found.getString(4)),
                         found.getLong(5)))) {
-            positions.computeIfAbsent(row.group, absent -> new HashMap<>()).put(row.partition, row.offset);
+            positions.computeIfAbsent(row.group, _ -> new HashMap<>()).put(row.partition, row.offset);
         }
         return positions;
     }
@@ -106,7 +106,7 @@ record TopicRows(String group, String topicId, String topic) {
     private static Uuid parse(String topicId) {
         try {
             return Uuid.fromString(topicId);
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return Uuid.ZERO_UUID;
         }
     }

@@ -142,7 +142,7 @@ final class ClientProperties {
         Map<String, Object> properties = new HashMap<>(given);
         properties.keySet().removeAll(IGNORED);
         // Clients with the same id would overwrite each other's metrics.
-        properties.computeIfPresent(CommonClientConfigs.CLIENT_ID_CONFIG, (key, id) -> id + "-" + beanName);
+        properties.computeIfPresent(CommonClientConfigs.CLIENT_ID_CONFIG, (_, id) -> id + "-" + beanName);
         properties.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, String.join(",", details.getBootstrapServers()));
         String protocol = details.getSecurityProtocol();
         if (protocol != null && !protocol.isEmpty()) {

@@ -175,7 +175,7 @@ final class DeadLettersEndpoint {
                                 LetterParameters.partition(partition),
                                 LetterParameters.number("offset", offset, 0, Long.MAX_VALUE)),
                         partition + " offset " + offset);
-            } catch (InterruptedException e) {
+            } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
                 return error(503, "the request was interrupted, and may still take effect. Repeat it");
             }

@@ -51,7 +51,7 @@ final class IsolationInterceptor implements MethodInterceptor {
                     && !status.isNewTransaction()
                     && joined.includes(status)
                     && method.getPropagationBehavior() != TransactionDefinition.PROPAGATION_SUPPORTS;
-        } catch (NoTransactionException e) {
+        } catch (NoTransactionException _) {
             // The method has a reactive transaction manager.
             return false;
         }

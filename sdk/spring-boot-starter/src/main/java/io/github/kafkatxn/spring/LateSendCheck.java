@@ -105,7 +105,7 @@ final class LateSendCheck implements EventListenerFactory, Ordered {
             if (!method.equals(listener) && !Modifier.isPrivate(access)) {
                 return null;
             }
-            Set<Call> body = calls.computeIfAbsent(method, absent -> new HashSet<>());
+            Set<Call> body = calls.computeIfAbsent(method, _ -> new HashSet<>());
             return new MethodVisitor(SpringAsmInfo.ASM_VERSION) {
                 @Override
                 public void visitMethodInsn(int opcode, String owner, String called, String type, boolean ofInterface) {

@@ -174,7 +174,7 @@ public final class Processors implements SmartLifecycle {
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // Spring waits for the callback.
     public void stop(Runnable callback) {
-        stopAll().whenComplete((result, failure) -> callback.run());
+        stopAll().whenComplete((_, _) -> callback.run());
     }
 
     @Override

@@ -80,7 +80,7 @@ final class RecordTenant {
         Executor withoutInheritedValues =
                 Thread.ofPlatform().name("kafka-txn-routing").inheritInheritableThreadLocals(false)::start;
         Set<@Nullable Object> ofNewThread = CompletableFuture.supplyAsync(this::sampleTargets, withoutInheritedValues)
-                .exceptionally(noDefaultTarget -> new HashSet<>())
+                .exceptionally(_ -> new HashSet<>())
                 .join();
         // The target of all threads may have changed once more meanwhile.
         own.addAll(sampleTargets());

@@ -28,7 +28,7 @@ final class SharedInputs {
             ProcessorProperties properties = processor.properties();
             if (properties.autoStartup()) {
                 groups.computeIfAbsent(
-                                Objects.requireNonNull(properties.groupId()).trim(), group -> new ArrayList<>())
+                                Objects.requireNonNull(properties.groupId()).trim(), _ -> new ArrayList<>())
                         .add(name);
             }
         });

@@ -97,7 +97,7 @@ final class SpringTransaction implements JdbcTransaction {
         definition.setIsolationLevel(level);
         try {
             return manager.getTransaction(definition);
-        } catch (InvalidIsolationLevelException e) {
+        } catch (InvalidIsolationLevelException _) {
             // RecordIsolation refuses the method.
             definition.setIsolationLevel(TransactionDefinition.ISOLATION_DEFAULT);
             return manager.getTransaction(definition);
@@ -218,7 +218,7 @@ final class SpringTransaction implements JdbcTransaction {
             // Spring empties the holder when it suspends the transaction.
             Connection used = holder.getConnectionHandle() == null ? source.getConnection() : holder.getConnection();
             return connection.equals(DataSourceUtils.getTargetConnection(used));
-        } catch (SQLException e) {
+        } catch (SQLException _) {
             return false;
         }
     }
@@ -282,7 +282,7 @@ final class SpringTransaction implements JdbcTransaction {
             Object queue = session.getClass().getMethod("getActionQueue").invoke(session);
             return (boolean)
                     queue.getClass().getMethod("hasBeforeTransactionActions").invoke(queue);
-        } catch (ReflectiveOperationException e) {
+        } catch (ReflectiveOperationException _) {
             return true;
         }
     }
@@ -374,7 +374,7 @@ final class SpringTransaction implements JdbcTransaction {
     private void checkConnection() {
         try {
             lost = connection.isClosed();
-        } catch (SQLException | RuntimeException e) {
+        } catch (SQLException | RuntimeException _) {
             lost = true;
         }
     }

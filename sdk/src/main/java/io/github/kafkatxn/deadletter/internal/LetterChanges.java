@@ -124,7 +124,9 @@ public final class LetterChanges implements AutoCloseable {
             new LetterScan(settings, call.letters, LetterFilter.all(), null)
                     .formerGroups(clients)
                     .forEach(call::repair);
-            LOG.warn("{}: acceptLostState() was called. Dead letters whose state was lost are available again", settings);
+            LOG.warn(
+                    "{}: acceptLostState() was called. Dead letters whose state was lost are available again",
+                    settings);
         }
     }
 
@@ -144,7 +146,7 @@ public final class LetterChanges implements AutoCloseable {
         StateTopic topic = new StateTopic(ofGroup, clients, letters, isFormer ? new ProblemList(settings) : problems);
         if (dryRun) {
             topic.loadForDryRun();
-            return writers.computeIfAbsent(group, name -> new Writer(topic, null));
+            return writers.computeIfAbsent(group, _ -> new Writer(topic, null));
         }
         LetterTransactions transactions = new LetterTransactions(ofGroup.producer(letters.id()), topic);
         Writer writer = new Writer(topic, transactions);

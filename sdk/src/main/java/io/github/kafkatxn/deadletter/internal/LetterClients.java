@@ -88,7 +88,7 @@ final class LetterClients implements AutoCloseable {
         } catch (InterruptedException e) {
             // This constructor sets the interrupt flag again.
             throw LetterFailures.ofClient(step, new InterruptException(e));
-        } catch (java.util.concurrent.TimeoutException e) {
+        } catch (java.util.concurrent.TimeoutException _) {
             throw LetterFailures.ofClient(
                     step,
                     new TimeoutException(
@@ -198,7 +198,7 @@ final class LetterClients implements AutoCloseable {
         String suffix = ++consumers == 1 ? "" : "-" + consumers;
         ClientSettings own = settings.consumer()
                 .edited(properties ->
-                        properties.computeIfPresent(ConsumerConfig.CLIENT_ID_CONFIG, (name, id) -> id + suffix));
+                        properties.computeIfPresent(ConsumerConfig.CLIENT_ID_CONFIG, (_, id) -> id + suffix));
         return create("a consumer", () -> ClientFactory.consumer(own));
     }
 

@@ -216,7 +216,7 @@ public final class LetterHeaders {
                     refuse(name, "is out of range");
                 }
                 return number;
-            } catch (NumberFormatException e) {
+            } catch (NumberFormatException _) {
                 refuse(name, "is not a number");
                 return min;
             }

@@ -75,7 +75,8 @@ final class LetterHints {
                             + inputTopics.names());
         } else if (!hasOwnRecords) {
             GroupTopics topics = group();
-            String others = otherGroups.total() == 0 ? "" : ". These groups have dead letters there: " + otherGroups.names();
+            String others =
+                    otherGroups.total() == 0 ? "" : ". These groups have dead letters there: " + otherGroups.names();
             if (topics != null ? !topics.exists() : !others.isEmpty()) {
                 add(
                         Kind.UNKNOWN_GROUP,
@@ -101,8 +102,8 @@ final class LetterHints {
                     topics.exists() ? "Its topics are " + topics.current() : "It has neither members nor offsets";
             add(
                     Kind.UNCONFIRMED_TARGET,
-                    "Dead letters in the topic " + topic + " may never be processed, because " + name + " does not read it. "
-                            + known + remedy(topic, topics));
+                    "Dead letters in the topic " + topic + " may never be processed, because " + name
+                            + " does not read it. " + known + remedy(topic, topics));
         }
     }
 
@@ -160,7 +161,8 @@ final class LetterHints {
             targetIsInput = true;
             add(
                     Kind.UNCONFIRMED_TARGET,
-                    "The target " + target + " is the input topic of a selected dead letter, so every other group that reads"
+                    "The target " + target
+                            + " is the input topic of a selected dead letter, so every other group that reads"
                             + " it would process the dead letters again. Name the replay topic of the processor. If that is "
                             + target + ", discard the dead letters that have it as their input topic");
         }

@@ -30,7 +30,7 @@ public final class LetterQueries {
     public static LetterAnswer<Totals> visit(LetterSettings settings, LetterFilter filter, Predicate<Letter> visitor) {
         Tally exceptions = new Tally();
         Tally inputTopics = new Tally();
-        LetterAnswer<LetterScan.Reader> found = scan(settings, filter, null, (id, letter, origin) -> {
+        LetterAnswer<LetterScan.Reader> found = scan(settings, filter, null, (_, letter, _) -> {
             exceptions.add(letter.exception());
             inputTopics.add(letter.inputTopic());
             return visitor.test(letter);

@@ -59,7 +59,7 @@ final class LetterScan {
         for (String text : filter.ids().orElse(Set.of())) {
             LetterId id = requireOfThisTopic(LetterId.parse(text));
             offsetsOfIds
-                    .computeIfAbsent(id.partition(), partition -> new LongSummaryStatistics())
+                    .computeIfAbsent(id.partition(), _ -> new LongSummaryStatistics())
                     .accept(id.offset());
         }
     }
@@ -168,7 +168,8 @@ final class LetterScan {
             problem = String.valueOf(parsed.problem());
         } else if (LetterHeaders.deadLetterField(record.headers(), LetterHeaders.FOREIGN) != null) {
             reason = Reason.MISPLACED;
-            problem = "the record in " + origin.topic() + " was no input. The message of the dead letter names the cause";
+            problem =
+                    "the record in " + origin.topic() + " was no input. The message of the dead letter names the cause";
         } else if (settings.knowsInputs() && !settings.isInput(origin.topic())) {
             reason = Reason.OTHER_TOPIC;
             problem = origin.topic().equals(settings.retryTopic())

@@ -125,7 +125,7 @@ public record LetterSettings(
                 stateTopic,
                 retryTopic,
                 replayTopic,
-                other -> false,
+                _ -> false,
                 inputTopics,
                 inputTopicPattern,
                 null,
@@ -220,7 +220,7 @@ public record LetterSettings(
     /** The clients of a processor in the same process have registered their metrics with the given id. */
     private static ClientSettings withOwnClientId(ClientSettings given) {
         return given.edited(
-                all -> all.computeIfPresent(CommonClientConfigs.CLIENT_ID_CONFIG, (name, id) -> id + "-dead-letters"));
+                all -> all.computeIfPresent(CommonClientConfigs.CLIENT_ID_CONFIG, (_, id) -> id + "-dead-letters"));
     }
 
     private static void addTopic(List<String> topics, String setting, String topic) {

@@ -257,7 +257,7 @@ public final class LetterState {
             Base64.Decoder base64 = Base64.getUrlDecoder();
             return new Block(
                     BitSet.valueOf(base64.decode(bits.group(1))), BitSet.valueOf(base64.decode(bits.group(2))));
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return null;
         }
     }

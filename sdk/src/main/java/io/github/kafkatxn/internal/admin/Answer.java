@@ -38,7 +38,9 @@ public final class Answer<T> {
         /** {@return the kind of an answer that has failed with this exception} */
         public static Kind of(Throwable thrown) {
             return switch (unwrap(thrown)) {
-                case UnknownTopicOrPartitionException _, GroupIdNotFoundException _, TransactionalIdNotFoundException _ -> MISSING;
+                case UnknownTopicOrPartitionException _,
+                        GroupIdNotFoundException _,
+                        TransactionalIdNotFoundException _ -> MISSING;
                 case AuthorizationException _ -> NOT_ALLOWED;
                 case UnsupportedVersionException _ -> NOT_SUPPORTED;
                 case RetriableException _ -> UNAVAILABLE;

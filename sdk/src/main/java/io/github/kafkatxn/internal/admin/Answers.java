@@ -42,7 +42,7 @@ public final class Answers<K, V> {
 
     /** {@return all values, or the first failure} Does not wait. */
     public Answer<Map<K, V>> all() {
-        return settled().map(all -> unless());
+        return settled().map(_ -> unless());
     }
 
     /** {@return the values, without the answers of these kinds} Waits and throws like {@link Answer#unless}. */
@@ -71,7 +71,7 @@ public final class Answers<K, V> {
     /** {@return this object, once each answer has arrived, whatever its kind} Does not wait. */
     public Answer<Answers<K, V>> settled() {
         var futures = answers.values().stream().map(Answer::future).toArray(CompletableFuture<?>[]::new);
-        return new Answer<>(CompletableFuture.allOf(futures).handle((done, failure) -> this), wait);
+        return new Answer<>(CompletableFuture.allOf(futures).handle((_, _) -> this), wait);
     }
 
     /** {@return the answers for a caller that must not wait} */

@@ -133,7 +133,7 @@ public final class GroupQueries {
             Collection<String> groups, ListConsumerGroupOffsetsSpec spec, boolean stable, Deadline deadline) {
         var options = until(deadline, new ListConsumerGroupOffsetsOptions().requireStable(stable));
         return requests.many(groups, deadline, admin -> {
-            var result = admin.listConsumerGroupOffsets(mapOf(groups, group -> spec), options);
+            var result = admin.listConsumerGroupOffsets(mapOf(groups, _ -> spec), options);
             return mapOf(groups, result::partitionsToOffsetAndMetadata);
         });
     }
@@ -190,7 +190,7 @@ public final class GroupQueries {
                         deadline,
                         admin -> admin.incrementalAlterConfigs(request, until(deadline, new AlterConfigsOptions()))
                                 .all())
-                .map(done -> changes);
+                .map(_ -> changes);
     }
 
     private static Map<TopicPartition, OffsetAndMetadata> withoutNulls(Map<TopicPartition, OffsetAndMetadata> offsets) {

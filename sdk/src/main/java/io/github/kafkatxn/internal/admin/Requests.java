@@ -43,7 +43,7 @@ record Requests(AdminOwner owner, Predicate<Duration> endsEarly) {
             Map<K, CompletableFuture<V>> responses = keys.isEmpty() ? Map.of() : owner.send(call);
             return new Answers<>(keys, key -> new Answer<>(Objects.requireNonNull(responses.get(key)), wait), wait);
         } catch (KafkaException e) {
-            return new Answers<>(keys, key -> new Answer<>(CompletableFuture.failedFuture(e), wait), wait);
+            return new Answers<>(keys, _ -> new Answer<>(CompletableFuture.failedFuture(e), wait), wait);
         }
     }
 

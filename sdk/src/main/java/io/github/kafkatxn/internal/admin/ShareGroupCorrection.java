@@ -36,14 +36,14 @@ public record ShareGroupCorrection(String name, String value, Severity severity,
                         Severity.ERROR,
                         "so it skips old records, and can skip records that arrive while all instances are stopped or"
                                 + " paused"))
-                .filter(correction -> "latest".equalsIgnoreCase(settings.get(RESET)));
+                .filter(_ -> "latest".equalsIgnoreCase(settings.get(RESET)));
     }
 
     /** {@return the correction for a group with these settings, if it reads aborted records} */
     private static Optional<ShareGroupCorrection> ofIsolation(Map<String, String> settings) {
         return Optional.of(new ShareGroupCorrection(
                         ISOLATION, "read_committed", Severity.ERROR, "so it reads records of aborted transactions"))
-                .filter(correction -> "read_uncommitted".equalsIgnoreCase(settings.get(ISOLATION)));
+                .filter(_ -> "read_uncommitted".equalsIgnoreCase(settings.get(ISOLATION)));
     }
 
     /** {@return the corrections for a group with these settings, if it skips old records or reads aborted ones} */

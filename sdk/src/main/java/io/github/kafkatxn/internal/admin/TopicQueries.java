@@ -101,8 +101,7 @@ public final class TopicQueries {
             IsolationLevel isolation,
             Deadline deadline) {
         return new LeaderRequests(requests, topics, deadline).send(partitions, (admin, led) -> {
-            var result = admin.listOffsets(
-                    mapOf(led, partition -> spec), until(deadline, new ListOffsetsOptions(isolation)));
+            var result = admin.listOffsets(mapOf(led, _ -> spec), until(deadline, new ListOffsetsOptions(isolation)));
             return mapOf(led, partition -> result.partitionResult(partition).thenApply(ListOffsetsResultInfo::offset));
         });
     }
@@ -129,7 +128,7 @@ public final class TopicQueries {
                         deadline,
                         admin -> admin.createTopics(Set.of(topic), until(deadline, new CreateTopicsOptions()))
                                 .all())
-                .map(done -> topic);
+                .map(_ -> topic);
     }
 
     /** {@return the replication factor that the brokers would choose for this topic} Creates nothing. */
@@ -149,6 +148,6 @@ public final class TopicQueries {
                                         Map.of(topic, NewPartitions.increaseTo(count)),
                                         until(deadline, new CreatePartitionsOptions()))
                                 .all())
-                .map(done -> count);
+                .map(_ -> count);
     }
 }

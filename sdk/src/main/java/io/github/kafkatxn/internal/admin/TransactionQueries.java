@@ -60,7 +60,7 @@ public final class TransactionQueries {
                         deadline,
                         admin ->
                                 admin.listTransactions(until(deadline, options)).byBrokerId())
-                .map(brokers -> requests.many(brokers.keySet(), deadline, admin -> brokers));
+                .map(brokers -> requests.many(brokers.keySet(), deadline, _ -> brokers));
     }
 
     /** {@return the open transaction that begins at each offset; empty if there is none} */
@@ -87,8 +87,7 @@ public final class TransactionQueries {
                                 .map(ProducerState::producerId)
                                 .toList(),
                         deadline));
-        return producers.then(
-                (partition, found) -> ids.map(all -> found.map(producer -> OpenTransaction.of(producer, all))));
+        return producers.then((_, found) -> ids.map(all -> found.map(producer -> OpenTransaction.of(producer, all))));
     }
 
     /** {@return the ids that the coordinators name within half of the remaining time} One of them may be down. */
@@ -104,7 +103,7 @@ public final class TransactionQueries {
                         .collect(Collectors.toMap(
                                 TransactionListing::producerId,
                                 TransactionListing::transactionalId,
-                                (first, second) -> first)))
+                                (first, _) -> first)))
                 .orIf(Kind.UNAVAILABLE, Map.of());
     }
 
@@ -118,6 +117,6 @@ public final class TransactionQueries {
         var options = new FenceProducersOptions().timeoutMs((int) timeout.toMillis());
         return requests.one(
                         deadline, admin -> admin.fenceProducers(ids, options).all())
-                .map(done -> ids);
+                .map(_ -> ids);
     }
 }

@@ -21,9 +21,9 @@ record Wait(Deadline deadline, Predicate<Duration> endsEarly) {
         while (!future.isDone() && !isOver()) {
             try {
                 future.get(deadline.within(CHECK_INTERVAL).remaining().toNanos(), TimeUnit.NANOSECONDS);
-            } catch (InterruptedException e) {
+            } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
-            } catch (ExecutionException | java.util.concurrent.TimeoutException e) {
+            } catch (ExecutionException | java.util.concurrent.TimeoutException _) {
                 // The loop checks the future and the deadline.
             }
         }

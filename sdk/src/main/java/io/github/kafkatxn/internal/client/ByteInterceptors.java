@@ -83,7 +83,7 @@ public final class ByteInterceptors {
             return value == null
                     ? Stream.empty()
                     : ((List<?>) ConfigDef.parseType(name, value, ConfigDef.Type.LIST)).stream();
-        } catch (ConfigException e) {
+        } catch (ConfigException _) {
             return Stream.empty(); // The client reports such interceptors, and such a list accepts none.
         }
     }
@@ -95,7 +95,7 @@ public final class ByteInterceptors {
         try {
             return Stream.of(
                     entry instanceof Class<?> given ? given : Class.forName(String.valueOf(entry), false, loader));
-        } catch (ClassNotFoundException | LinkageError e) {
+        } catch (ClassNotFoundException | LinkageError _) {
             return Stream.empty(); // The client cannot start either, and reports the cause.
         }
     }
@@ -104,7 +104,7 @@ public final class ByteInterceptors {
         Map<Type, Type> arguments = new HashMap<>();
         try {
             collect(interceptor, arguments);
-        } catch (TypeNotPresentException | LinkageError e) {
+        } catch (TypeNotPresentException | LinkageError _) {
             return false; // It declares a class that is missing, which does not keep the client from using it.
         }
         return Stream.of(api.getTypeParameters()).allMatch(each -> byte[].class.equals(arguments.get(each)));

@@ -129,7 +129,7 @@ public final class ClientCompatibility {
         Class<?> type;
         try {
             type = Class.forName("org.apache.kafka.common.utils.internals.LogContext");
-        } catch (ClassNotFoundException e) {
+        } catch (ClassNotFoundException _) {
             type = Class.forName("org.apache.kafka.common.utils.LogContext"); // before 4.4
         }
         return type.getConstructor(String.class).newInstance(prefix);

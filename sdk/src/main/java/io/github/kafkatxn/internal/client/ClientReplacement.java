@@ -68,7 +68,9 @@ public final class ClientReplacement {
         }
         delay = delay == 0 || age >= PROVEN ? FIRST_DELAY : Math.min(LONGEST_DELAY, 2 * delay);
         refusals = () -> 0;
-        LOG.warn("A broker has refused the authentication of {}. Creating a new client, which reads its credentials again", name);
+        LOG.warn(
+                "A broker has refused the authentication of {}. Creating a new client, which reads its credentials again",
+                name);
         return true;
     }
 

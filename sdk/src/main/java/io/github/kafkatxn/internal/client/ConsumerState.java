@@ -112,7 +112,7 @@ public final class ConsumerState {
     public boolean awaitsReset(TopicPartition partition) {
         try {
             return Objects.requireNonNull(subscriptions.get()).isOffsetResetNeeded(partition);
-        } catch (IllegalStateException notAssigned) {
+        } catch (IllegalStateException _) {
             return false;
         }
     }

@@ -37,7 +37,7 @@ public final class Linger {
             return new Linger(producer)::set;
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
             LOG.info("Cannot change linger.ms of a running producer ({}). A backlog is slower", e.toString());
-            return millis -> {};
+            return _ -> {};
         }
     }
 

@@ -137,7 +137,7 @@ public final class ProducerInternals {
                                     .get(producer)
                             instanceof Thread thread)
                     || thread.isAlive();
-        } catch (ReflectiveOperationException | RuntimeException e) {
+        } catch (ReflectiveOperationException | RuntimeException _) {
             return true;
         }
     }

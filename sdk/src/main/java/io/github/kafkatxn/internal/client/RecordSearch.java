@@ -179,7 +179,7 @@ public final class RecordSearch implements AutoCloseable {
     private static boolean hasReached(KafkaConsumer<?, ?> consumer, TopicPartition partition, long offset) {
         try {
             return consumer.position(partition, POLL) >= offset;
-        } catch (TimeoutException e) {
+        } catch (TimeoutException _) {
             // Retention has deleted the first offset, and the consumer is still asking for the new one.
             return false;
         }

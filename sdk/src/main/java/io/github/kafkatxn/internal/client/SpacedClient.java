@@ -196,7 +196,7 @@ final class SpacedClient implements KafkaClient {
                 .setTopics(List.of())
                 .setAllowAutoTopicCreation(false)
                 .setIncludeTopicAuthorizedOperations(true));
-        RequestCompletionHandler ended = response -> isWakeUpInFlight = false;
+        RequestCompletionHandler ended = _ -> isWakeUpInFlight = false;
         client.send(
                 client.newClientRequest(coordinator.idString(), noTopic, now, true, requestTimeoutMillis, ended), now);
         isWakeUpInFlight = true;

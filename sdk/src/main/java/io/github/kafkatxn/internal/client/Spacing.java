@@ -97,7 +97,7 @@ final class Spacing {
         if (!hasEnded) {
             return 0;
         }
-        Turn turn = turns.computeIfAbsent(leader, first -> new Turn(now));
+        Turn turn = turns.computeIfAbsent(leader, _ -> new Turn(now));
         if (turn.stage != Stage.WAITING) {
             return 0;
         }

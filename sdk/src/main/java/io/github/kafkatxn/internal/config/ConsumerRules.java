@@ -155,14 +155,17 @@ public record ConsumerRules(Owner owner, int consumers, String groupId, boolean 
         // The consumer keeps a response of each broker in memory, in addition to the records that it has returned.
         // This part of the heap is small, because other consumers may use the same heap.
         long partOfHeap = Runtime.getRuntime().maxMemory() / 128 / consumers;
-        properties.putIfAbsent(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, Math.clamp(partOfHeap, 1 << 20, ConsumerConfig.DEFAULT_FETCH_MAX_BYTES));
+        properties.putIfAbsent(
+                ConsumerConfig.FETCH_MAX_BYTES_CONFIG,
+                Math.clamp(partOfHeap, 1 << 20, ConsumerConfig.DEFAULT_FETCH_MAX_BYTES));
     }
 
     /** A share consumer asks one broker after the other, so each one should respond soon. */
     private static void addShareTimeouts(Map<String, Object> properties) {
         properties.putIfAbsent(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
         long wait = Timeouts.millis(properties, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG);
-        properties.putIfAbsent(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, Math.clamp(2 * wait, 10_000, Integer.MAX_VALUE));
+        properties.putIfAbsent(
+                ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, Math.clamp(2 * wait, 10_000, Integer.MAX_VALUE));
         long request = Timeouts.millis(properties, ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
         require(
                 request > wait,

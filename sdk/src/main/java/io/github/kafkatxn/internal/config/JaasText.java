@@ -33,7 +33,7 @@ public final class JaasText {
         try {
             JaasContext.loadClientContext(Map.of(SaslConfigs.SASL_JAAS_CONFIG, text));
             return false;
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return true;
         }
     }

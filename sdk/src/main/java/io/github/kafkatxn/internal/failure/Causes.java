@@ -41,7 +41,7 @@ public final class Causes {
     /** {@return a text about an exception, followed by the root cause unless the text already contains its message} */
     @SuppressWarnings("ReferenceEquality") // It must be the same object.
     public static String withRoot(String text, Throwable thrown) {
-        Throwable root = of(thrown).reduce(thrown, (outer, inner) -> inner);
+        Throwable root = of(thrown).reduce(thrown, (_, inner) -> inner);
         return root == thrown || text.contains(Objects.requireNonNullElse(root.getMessage(), root.toString()))
                 ? text
                 : text + "; root cause: " + root;

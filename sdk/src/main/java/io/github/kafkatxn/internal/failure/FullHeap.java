@@ -13,7 +13,7 @@ public final class FullHeap {
             try {
                 loop.run();
                 return;
-            } catch (OutOfMemoryError e) {
+            } catch (OutOfMemoryError _) {
                 // If the heap is full, its garbage collections delay the next attempt.
             }
         }

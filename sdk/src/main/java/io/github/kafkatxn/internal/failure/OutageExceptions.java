@@ -145,7 +145,7 @@ public final class OutageExceptions {
     private static @Nullable Object call(Throwable exception, String getter) {
         try {
             return exception.getClass().getMethod(getter).invoke(exception);
-        } catch (ReflectiveOperationException e) {
+        } catch (ReflectiveOperationException _) {
             return null;
         }
     }

@@ -32,7 +32,7 @@ record PostgresOrigin(String file, String routine) {
     private static Optional<Object> get(Object target, String getter) {
         try {
             return Optional.ofNullable(target.getClass().getMethod(getter).invoke(target));
-        } catch (ReflectiveOperationException e) {
+        } catch (ReflectiveOperationException _) {
             return Optional.empty();
         }
     }

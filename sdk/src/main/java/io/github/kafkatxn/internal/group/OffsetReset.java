@@ -20,7 +20,7 @@ public final class OffsetReset {
         if (policy.startsWith(BY_DURATION)) {
             try {
                 known = !age().isNegative();
-            } catch (DateTimeException e) {
+            } catch (DateTimeException _) {
                 known = false;
             }
         }

@@ -53,7 +53,7 @@ public final class FieldReader {
         int start = buffer.position();
         try {
             return StandardCharsets.UTF_8.newDecoder().decode(part(field)).toString();
-        } catch (CharacterCodingException e) {
+        } catch (CharacterCodingException _) {
             throw damaged(field, start, "is not UTF-8");
         }
     }

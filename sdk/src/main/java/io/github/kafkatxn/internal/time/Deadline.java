@@ -81,7 +81,7 @@ public record Deadline(long startNanos, Duration limit) {
         while (!condition.getAsBoolean() && !hasPassed()) {
             try {
                 wait.atMost(remaining().toNanos());
-            } catch (InterruptedException e) {
+            } catch (InterruptedException _) {
                 interrupted = true;
             }
         }

@@ -118,7 +118,7 @@ public final class TopicCreator {
             }
             create(topic, new NewTopic(topic.name(), partitions, (short) replicas), needed, tuning);
             return true;
-        } catch (TopicExistsException e) {
+        } catch (TopicExistsException _) {
             return false;
         }
     }
@@ -200,6 +200,6 @@ public final class TopicCreator {
         Supplier<Answer<TopicFacts>> question =
                 () -> TopicFacts.fetch(admin, Set.of(topic), deadline).of(topic);
         return known.computeIfAbsent(
-                topic, name -> admin.repeat(last, question, Kind.MISSING).get());
+                topic, _ -> admin.repeat(last, question, Kind.MISSING).get());
     }
 }

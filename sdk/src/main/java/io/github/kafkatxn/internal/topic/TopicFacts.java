@@ -25,7 +25,7 @@ public record TopicFacts(TopicDescription description, Answer<Config> config) {
         return admin.topics().describe(topics, deadline).then((name, description) -> {
             Answer<Config> config = configs.of(name);
             TopicFacts facts = new TopicFacts(description, config);
-            return config.map(settings -> facts).orIf(Kind.NOT_ALLOWED, facts).orIf(Kind.NOT_SUPPORTED, facts);
+            return config.map(_ -> facts).orIf(Kind.NOT_ALLOWED, facts).orIf(Kind.NOT_SUPPORTED, facts);
         });
     }
 
@@ -33,7 +33,7 @@ public record TopicFacts(TopicDescription description, Answer<Config> config) {
     public static Answer<TopicFacts> withConfig(ClusterAdmin admin, TopicDescription topic, Deadline deadline) {
         Answer<Config> config =
                 admin.topics().configs(List.of(topic.name()), deadline).of(topic.name());
-        return config.map(settings -> new TopicFacts(topic, config));
+        return config.map(_ -> new TopicFacts(topic, config));
     }
 
     String name() {

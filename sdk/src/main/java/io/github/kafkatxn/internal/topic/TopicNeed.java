@@ -21,7 +21,7 @@ enum TopicNeed {
         Optional<String> problem(LibraryTopic topic, TopicFacts actual, List<TopicFacts> sources) {
             return actual.setting(CLEANUP_POLICY_CONFIG)
                     .filter(policy -> policy.contains(CLEANUP_POLICY_COMPACT))
-                    .map(policy -> "is compacted, so the brokers drop a record for a later one with the same key, and"
+                    .map(_ -> "is compacted, so the brokers drop a record for a later one with the same key, and"
                             + " refuse a record without a key. Set cleanup.policy=delete");
         }
 

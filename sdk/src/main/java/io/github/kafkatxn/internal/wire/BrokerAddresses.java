@@ -30,7 +30,7 @@ public final class BrokerAddresses {
     int count(Node broker) {
         try {
             return resolve(broker).size();
-        } catch (UnknownHostException e) {
+        } catch (UnknownHostException _) {
             return 0;
         }
     }

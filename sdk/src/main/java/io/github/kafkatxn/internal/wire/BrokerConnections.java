@@ -180,7 +180,7 @@ public final class BrokerConnections {
                 throw error;
             }
             throw e.getCause() instanceof RuntimeException why ? why : new KafkaException(e.getCause());
-        } catch (TimeoutException e) {
+        } catch (TimeoutException _) {
             pending.failAtDeadline(deadline);
             loop.requestTimedOut();
             // The request has failed now, or its response has just arrived.
@@ -230,7 +230,7 @@ public final class BrokerConnections {
             while (true) {
                 try {
                     return waiting.run();
-                } catch (InterruptedException e) {
+                } catch (InterruptedException _) {
                     interrupted = true;
                 }
             }

@@ -68,7 +68,7 @@ final class KnownBrokers extends ManualMetadataUpdater {
     void resolveBootstrapServers() {
         if (producer.isEmpty() && bootstrap.isEmpty() && brokers.stream().allMatch(this::isUnreachable)) {
             // The brokers get another chance even if the DNS does not know the bootstrap servers.
-            attempts.replaceAll((node, attempt) -> attempt == Attempt.FAILED ? Attempt.RUNNING : attempt);
+            attempts.replaceAll((_, attempt) -> attempt == Attempt.FAILED ? Attempt.RUNNING : attempt);
             List<Node> nodes = new ArrayList<>();
             for (InetSocketAddress address : addresses()) {
                 nodes.add(new Node(-1 - nodes.size(), address.getHostString(), address.getPort()));

@@ -59,7 +59,7 @@ public final class LaneOperations {
                         .map(hold -> new PartitionStatus.Wait(
                                 position, hold.reason(), instant(hold.since()), hold.detail(), null)))
                 .or(() -> ends.transactionAt(queue.partition, position)
-                        .filter(open -> core.oldest(queue).isEmpty())
+                        .filter(_ -> core.oldest(queue).isEmpty())
                         .map(open -> new PartitionStatus.Wait(
                                 position,
                                 WaitReason.OPEN_TRANSACTION,
@@ -67,7 +67,7 @@ public final class LaneOperations {
                                 "",
                                 open.transactionalId())))
                 .or(() -> heldOffsets.since(queue.partition).stream()
-                        .filter(since -> position < 0)
+                        .filter(_ -> position < 0)
                         .mapToObj(since -> new PartitionStatus.Wait(
                                 position, WaitReason.OPEN_TRANSACTION, instant(since), HeldOffsets.CAUSE, null))
                         .findAny());
@@ -150,6 +150,6 @@ public final class LaneOperations {
     }
 
     private boolean isDeadLetter(BufferedRecord record) {
-        return shared.ask(core -> record.result().fate()) instanceof Fate.DeadLetter;
+        return shared.ask(_ -> record.result().fate()) instanceof Fate.DeadLetter;
     }
 }

@@ -36,40 +36,49 @@ final class ConfigurationAdvice {
     static String of(Operation operation, Throwable cause) {
         return switch (cause) {
             case AuthenticationException _ -> "the client's credentials (security.protocol, sasl.*, ssl.*)";
-            case TransactionalIdAuthorizationException _ -> "the permissions (Write and Describe on the transactional id)";
-            case ClusterAuthorizationException _ -> "the permissions (IdempotentWrite on the cluster, or Write on a topic)";
+            case TransactionalIdAuthorizationException _ ->
+                "the permissions (Write and Describe on the transactional id)";
+            case ClusterAuthorizationException _ ->
+                "the permissions (IdempotentWrite on the cluster, or Write on a topic)";
             case GroupAuthorizationException _ -> "the permissions (Read on the group)";
             case TopicAuthorizationException _ -> topicPermission(operation);
-            case Throwable _ when isTxnTimeout(operation, cause) ->
+            case Throwable _
+            when isTxnTimeout(operation, cause) ->
                 "transaction.timeout.ms (at most the broker's transaction.max.timeout.ms)";
             case InvalidSessionTimeoutException _ -> "session.timeout.ms (brokers allow 6 s to 30 minutes by default)";
             case RecordTooLargeException _ ->
                 "the limits (max.request.size and buffer.memory of the producer, max.message.bytes of the topic)";
             case RecordBatchTooLargeException _ -> "batch.size of the producer or segment.bytes of the topic";
             case InvalidRecordException _ -> "the key of the record (cleanup.policy=compact requires one)";
-            case InvalidTimestampException _ -> "the timestamp of the record (milliseconds since 1970) or, if it is correct,"
-                    + " message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic";
+            case InvalidTimestampException _ ->
+                "the timestamp of the record (milliseconds since 1970) or, if it is correct,"
+                        + " message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic";
             case UnsupportedCompressionTypeException _ -> "compression.type";
-            case InvalidTopicException _ -> "the name of the topic (ASCII letters, digits, '.', '_' and '-'; no internal topic)";
+            case InvalidTopicException _ ->
+                "the name of the topic (ASCII letters, digits, '.', '_' and '-'; no internal topic)";
             case InvalidGroupIdException _ -> "group.id";
             case InconsistentGroupProtocolException _ ->
                 "the members of the group (stop other applications in it, such as Kafka Streams, and wait for their"
-                    + " session.timeout.ms), or partition.assignment.strategy, or group.id (only if a share group has"
-                    + " this id)";
-            case SerializationException _ -> operation == Operation.POLL ? "the deserializer" : "the serializer or the partitioner";
+                        + " session.timeout.ms), or partition.assignment.strategy, or group.id (only if a share group has"
+                        + " this id)";
+            case SerializationException _ ->
+                operation == Operation.POLL ? "the deserializer" : "the serializer or the partitioner";
             case FencedInstanceIdException _, UnreleasedInstanceIdException _ ->
                 "group.instance.id (every member needs its own; another one uses this id, so close this consumer)";
             case OffsetMetadataTooLarge _, InvalidCommitOffsetSizeException _ ->
                 "the metadata of the offsets (at most the broker's offset.metadata.max.bytes)";
-            case UnsupportedVersionException _ when operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS ->
+            case UnsupportedVersionException _
+            when operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS ->
                 "the version of Kafka, or your code (a ShareProcessor is exactly-once on released brokers with a"
-                    + " ledger, see ledgerTopicPrefix; with atLeastOnce() it needs none, but can write outputs twice)";
+                        + " ledger, see ledgerTopicPrefix; with atLeastOnce() it needs none, but can write outputs twice)";
             case UnsupportedVersionException _ -> "the version of the brokers or the setting that needs a newer one";
-            case Throwable _ when cause.getClass().getName().equals(Bootstrap.RESOLUTION_EXCEPTION) -> "bootstrap.servers";
-            case InvalidOffsetException _ -> "the position (seek, or commit an offset that exists), or auto.offset.reset";
+            case Throwable _
+            when cause.getClass().getName().equals(Bootstrap.RESOLUTION_EXCEPTION) -> "bootstrap.servers";
+            case InvalidOffsetException _ ->
+                "the position (seek, or commit an offset that exists), or auto.offset.reset";
             case ClientCreationException _ ->
                 "the properties of the client, the files that they name, or the class path (if a plugin cannot reach"
-                    + " another system, wait until that system works)";
+                        + " another system, wait until that system works)";
             case ConfigException _ -> "the setting named above";
             case OutOfMemoryError _ -> "the memory or thread limits of the process";
             case IllegalStateException _ -> "the code that makes this call at the wrong time";
@@ -81,7 +90,8 @@ final class ConfigurationAdvice {
         return switch (operation) {
             case INIT -> "the permissions (Read on an input topic, Write on a dead-letter topic)";
             // Without the ACL Create, brokers that create topics automatically report a missing topic with this error.
-            case SEND, COMMIT, PARTITIONS_FOR -> "the permissions (Write on the output topic; if that topic is missing, create it)";
+            case SEND, COMMIT, PARTITIONS_FOR ->
+                "the permissions (Write on the output topic; if that topic is missing, create it)";
             default -> "the permissions (Read on the input topic)";
         };
     }
@@ -93,8 +103,9 @@ final class ConfigurationAdvice {
      */
     private static boolean isTxnTimeout(Operation operation, Throwable cause) {
         String message = cause.getMessage();
-        return cause instanceof InvalidTxnTimeoutException || (operation == Operation.INIT
-                && message != null
-                && message.contains(Errors.INVALID_TRANSACTION_TIMEOUT.message()));
+        return cause instanceof InvalidTxnTimeoutException
+                || (operation == Operation.INIT
+                        && message != null
+                        && message.contains(Errors.INVALID_TRANSACTION_TIMEOUT.message()));
     }
 }

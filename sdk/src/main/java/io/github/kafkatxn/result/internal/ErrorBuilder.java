@@ -125,7 +125,7 @@ public final class ErrorBuilder {
 
     /** Replaces the whole description. */
     public ErrorBuilder description(String text) {
-        return description(name -> text);
+        return description(_ -> text);
     }
 
     private ErrorBuilder description(Function<String, String> ofCall) {
@@ -142,7 +142,7 @@ public final class ErrorBuilder {
 
     /** Replaces the next step with one that is right for each reader. */
     public ErrorBuilder nextStep(String nextStep) {
-        return nextStep(advice -> nextStep);
+        return nextStep(_ -> nextStep);
     }
 
     /** Replaces the next step with one that depends on the reader. */

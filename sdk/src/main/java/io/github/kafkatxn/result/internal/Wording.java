@@ -54,9 +54,9 @@ public record Wording(
                 : new Wording(
                         error.operation().toString(),
                         error.cause(),
-                        (call, inDoubt) -> ErrorText.withDoubt(error.description(), inDoubt && !error.inDoubt()),
+                        (_, inDoubt) -> ErrorText.withDoubt(error.description(), inDoubt && !error.inDoubt()),
                         List.of(),
-                        advice -> error.nextStep(),
+                        _ -> error.nextStep(),
                         Reader.ANY_INPUT,
                         null);
     }

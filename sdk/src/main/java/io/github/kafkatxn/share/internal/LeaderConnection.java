@@ -36,7 +36,7 @@ final class LeaderConnection {
 
     final Node node;
     private State state = State.CONNECTING;
-    private Consumer<ByteBuffer> responseHandler = response -> {};
+    private Consumer<ByteBuffer> responseHandler = _ -> {};
     private Optional<String> missing = Optional.empty();
     private @Nullable RuntimeException failure;
     private boolean mayLeadToWrongBroker;

@@ -135,7 +135,7 @@ final class LeaderConnections {
                 closeConnections();
                 lock.unlock();
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             // The running call closes the connections.
             Thread.currentThread().interrupt();
         }

@@ -80,7 +80,7 @@ public final class ShareCapability {
         ClientSettings settings = consumer.client()
                 .connection()
                 .edited(properties -> properties.remove(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG));
-        try (ClusterAdmin admin = ClusterAdmin.lasting(settings, waited -> false)) {
+        try (ClusterAdmin admin = ClusterAdmin.lasting(settings, _ -> false)) {
             Deadline deadline = Deadline.in(TIMEOUT);
             Optional<TxnError> refusal =
                     refusal(admin.repeat(deadline, () -> admin.features(deadline), Answer.Kind.UNAVAILABLE)

@@ -122,7 +122,7 @@ record TxnShareAcknowledge(
     private Map<Uuid, List<TopicIdPartition>> topics() {
         Map<Uuid, List<TopicIdPartition>> topics = new LinkedHashMap<>();
         batches.keySet()
-                .forEach(partition -> topics.computeIfAbsent(partition.topicId(), id -> new ArrayList<>())
+                .forEach(partition -> topics.computeIfAbsent(partition.topicId(), _ -> new ArrayList<>())
                         .add(partition));
         return topics;
     }

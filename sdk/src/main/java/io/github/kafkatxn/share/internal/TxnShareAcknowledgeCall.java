@@ -103,14 +103,14 @@ final class TxnShareAcknowledgeCall {
 
     private void send(Map<TopicIdPartition, Node> leaderOf, Map<TopicIdPartition, ApiException> refused) {
         Map<Node, Map<TopicIdPartition, List<AcknowledgementBatch>>> byLeader = new HashMap<>();
-        leaderOf.forEach((partition, leader) -> byLeader.computeIfAbsent(leader, node -> new HashMap<>())
+        leaderOf.forEach((partition, leader) -> byLeader.computeIfAbsent(leader, _ -> new HashMap<>())
                 .put(partition, pending.getOrDefault(partition, List.of())));
         Map<Node, LeaderConnection> byNode = connections.toLeaders().connect(byLeader.keySet(), deadline);
         checkCapabilities(byNode);
         // Nodes from different Metadata responses can have different racks and still be the same broker.
         Map<LeaderConnection, Map<TopicIdPartition, List<AcknowledgementBatch>>> byConnection = new HashMap<>();
         byNode.forEach((leader, connection) -> byConnection
-                .computeIfAbsent(connection, each -> new HashMap<>())
+                .computeIfAbsent(connection, _ -> new HashMap<>())
                 .putAll(byLeader.getOrDefault(leader, Map.of())));
         Map<LeaderConnection, TxnShareAcknowledge> requests = new HashMap<>();
         byConnection.forEach((connection, batches) -> {

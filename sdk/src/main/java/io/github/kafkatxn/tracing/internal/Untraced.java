@@ -22,7 +22,7 @@ public final class Untraced {
         if (hasApi) {
             try {
                 return Api.begin();
-            } catch (LinkageError e) {
+            } catch (LinkageError _) {
                 hasApi = false;
             }
         }

@@ -254,7 +254,11 @@ class RenewedPasswordTest extends LoginFixture {
     void aPoolCommitsIfTheFileIsRenewedWhileItsProducerConnects() throws IOException {
         String topic = topic("out", 1);
         refuseOldLogin();
-        FaultRule connecting = cluster.faults().on(ApiKey.SASL_HANDSHAKE).fromClients().everyTime().hold();
+        FaultRule connecting = cluster.faults()
+                .on(ApiKey.SASL_HANDSHAKE)
+                .fromClients()
+                .everyTime()
+                .hold();
         try (TransactionPool<String, String> pool =
                 TransactionPool.start(producerSettings(), 1, StringSerializer::new, StringSerializer::new)) {
             connecting.awaitHit();

@@ -45,7 +45,7 @@ public final class KafkaExtension implements BeforeEachCallback, AfterEachCallba
     }
 
     private KafkaExtension(ClusterSettings settings) {
-        this.starter = context -> Running.of(settings);
+        this.starter = _ -> Running.of(settings);
     }
 
     /**

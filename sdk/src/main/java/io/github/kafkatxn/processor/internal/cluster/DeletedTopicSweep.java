@@ -44,7 +44,7 @@ public final class DeletedTopicSweep {
             topics.seen(assigned);
         }
         if (asking.compareAndSet(false, true)) {
-            allTopics.get().future().thenAccept(this::sweep).whenComplete((done, failure) -> asking.set(false));
+            allTopics.get().future().thenAccept(this::sweep).whenComplete((_, _) -> asking.set(false));
         }
     }
 

@@ -72,7 +72,7 @@ public final class FormerGroupQueries {
             }
         }
         return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> {
+                .thenApply(_ -> {
                     long committed = answers.values().stream()
                             .mapToLong(answer -> answer.join().committed)
                             .max()

@@ -102,7 +102,7 @@ public final class ShareStalls {
     private synchronized List<String> update(Map<TopicPartition, Long> unexplained, int window) {
         starts.entrySet()
                 .removeIf(known -> !Long.valueOf(known.getValue().offset).equals(unexplained.get(known.getKey())));
-        unexplained.forEach((partition, offset) -> starts.computeIfAbsent(partition, key -> new Start(offset, clock)));
+        unexplained.forEach((partition, offset) -> starts.computeIfAbsent(partition, _ -> new Start(offset, clock)));
         takeResults();
         searchIfDue(window);
         Set<TopicPartition> known = new HashSet<>();

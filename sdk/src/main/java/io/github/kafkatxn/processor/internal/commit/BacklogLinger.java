@@ -15,7 +15,7 @@ final class BacklogLinger implements TransactionListener, ProducerClientListener
     private static final int BACKLOG_MILLIS = 50;
 
     private final boolean adapts;
-    private IntConsumer lingerMillis = millis -> {};
+    private IntConsumer lingerMillis = _ -> {};
     private boolean isLong;
 
     BacklogLinger(boolean adapts) {

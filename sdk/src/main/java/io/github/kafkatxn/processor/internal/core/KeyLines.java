@@ -118,7 +118,7 @@ final class KeyLines {
         if (!ordered || record.input.key() == null) {
             return null;
         }
-        Line line = lines.computeIfAbsent(Arrays.hashCode(record.input.key()), hash -> new Line());
+        Line line = lines.computeIfAbsent(Arrays.hashCode(record.input.key()), _ -> new Line());
         behindFailures -= line.behindFailure();
         line.records.add(record);
         behindFailures += line.behindFailure();

@@ -62,7 +62,7 @@ final class Outages {
      */
     @Nullable
     StopReason failed(BufferedRecord record, Throwable cause, Set<String> existingTopics, long now) {
-        Wait wait = waits.computeIfAbsent(record, absent -> new Wait(now));
+        Wait wait = waits.computeIfAbsent(record, _ -> new Wait(now));
         if (cause instanceof MissingTopicException missing
                 && hasWaitedFor(missing, record, wait, existingTopics, now)) {
             return StopReasons.of(Kind.CONFIGURATION, cause.getMessage() + ". Input: " + record + ".");

@@ -174,7 +174,7 @@ public final class Reading {
     }
 
     void pause(String topic, long now) {
-        Hold hold = pausedTopics.computeIfAbsent(topic, name -> new Hold(WaitReason.PAUSED, now, ""));
+        Hold hold = pausedTopics.computeIfAbsent(topic, _ -> new Hold(WaitReason.PAUSED, now, ""));
         ofTopics(List.of(topic)).forEach(queue -> queue.state.pause = hold);
         core.scheduler.retainActive();
     }

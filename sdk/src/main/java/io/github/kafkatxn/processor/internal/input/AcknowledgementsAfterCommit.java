@@ -99,7 +99,7 @@ final class AcknowledgementsAfterCommit {
             }
         } catch (KafkaException e) {
             failed(locked, ShareMembership.error(e));
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }

@@ -26,7 +26,7 @@ final class ConsumerRequests {
         while (!(closed && task.cancel(false))) {
             try {
                 return task.get(SHORT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-            } catch (java.util.concurrent.TimeoutException e) {
+            } catch (java.util.concurrent.TimeoutException _) {
                 // Check again whether the lane has closed the consumer.
             }
         }

@@ -109,7 +109,7 @@ final class GroupAssignment implements ConsumerRebalanceListener {
             workers.release(deleted, Duration.ZERO);
             workers.release(
                     revoked.stream().filter(queue -> !deleted.contains(queue)).toList(), limit);
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
@@ -165,7 +165,7 @@ final class GroupAssignment implements ConsumerRebalanceListener {
     void drop(Collection<TopicPartition> partitions) {
         try {
             workers.release(remove(partitions), Duration.ZERO);
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }

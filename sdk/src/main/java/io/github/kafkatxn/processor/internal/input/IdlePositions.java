@@ -55,7 +55,7 @@ final class IdlePositions {
                     long position = consumer.position(queue.partition, Duration.ZERO);
                     shared.tell(core -> core.idleAt(queue, position));
                 }
-            } catch (TimeoutException e) {
+            } catch (TimeoutException _) {
                 missing.add(queue);
             } catch (IllegalStateException e) {
                 LOG.debug("{}: the next poll will report a lost partition", lane, e);

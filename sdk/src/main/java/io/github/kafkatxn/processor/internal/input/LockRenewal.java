@@ -109,7 +109,7 @@ final class LockRenewal {
                 }
             }
             member.updateLockDuration();
-        } catch (InterruptException e) {
+        } catch (InterruptException _) {
             throw new InterruptedException();
         } catch (KafkaException e) {
             failure = e;
@@ -137,7 +137,7 @@ final class LockRenewal {
      */
     private BufferedRecord testRenewal() throws InterruptedException {
         BufferedRecord record =
-                acquired.all().stream().reduce((first, last) -> last).orElseThrow();
+                acquired.all().stream().reduce((_, last) -> last).orElseThrow();
         member.consumer().acknowledge(record.input, AcknowledgeType.RENEW);
         Optional<TxnError> error = member.sendAcknowledgements(List.of(record));
         member.brokersCanRenew = error.filter(refused -> refused.cause() instanceof UnsupportedVersionException)

@@ -96,7 +96,8 @@ record ClaimFormat(String group, Uuid inputId) {
                     + ", not to " + group + ". Give each group its own " + Remedies.SETTING);
         }
         if (!claimedInput.equals(inputId)) {
-            throw new ConfigException("The ledger record at " + place(record) + " belongs to an input topic with the id "
+            throw new ConfigException("The ledger record at " + place(record)
+                    + " belongs to an input topic with the id "
                     + claimedInput + ", not " + inputId + ". The input topic was probably deleted and created again. "
                     + Remedies.NEW_LEDGER);
         }

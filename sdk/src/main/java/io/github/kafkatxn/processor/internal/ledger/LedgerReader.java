@@ -142,7 +142,7 @@ final class LedgerReader {
     <T> Map<TopicPartition, T> readToEnd(Collection<TopicPartition> inputs, Function<LedgerView, T> question) {
         Map<TopicPartition, T> answers = new HashMap<>();
         for (Set<TopicPartition> open = new HashSet<>(inputs); !open.isEmpty(); open.removeAll(answers.keySet())) {
-            Map<TopicPartition, LedgerView> views = readUntil(open, (input, view) -> view);
+            Map<TopicPartition, LedgerView> views = readUntil(open, (_, view) -> view);
             Map<TopicPartition, Long> ends = topics.ledgerOffsets(open, OffsetSpec.latest());
             readUntil(open, (input, view) -> {
                 if (view != views.get(input)) {

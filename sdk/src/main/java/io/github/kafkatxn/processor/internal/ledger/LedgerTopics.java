@@ -114,7 +114,7 @@ final class LedgerTopics {
             description = answer.get();
         } catch (UnknownTopicOrPartitionException e) {
             long now = clock.nanos();
-            if (!isInput(topic) && now - missingSince.computeIfAbsent(topic, name -> now) > PROPAGATION.toNanos()) {
+            if (!isInput(topic) && now - missingSince.computeIfAbsent(topic, _ -> now) > PROPAGATION.toNanos()) {
                 throw fail(new ConfigException("The ledger topic " + topic + " was deleted. " + Remedies.NEW_LEDGER));
             }
             throw new UnknownTopicOrPartitionException("the brokers do not know the topic " + topic, e);
@@ -125,7 +125,7 @@ final class LedgerTopics {
     }
 
     private void requireSameId(String topic, Uuid id) {
-        if (!ids.computeIfAbsent(topic, name -> id).equals(id)) {
+        if (!ids.computeIfAbsent(topic, _ -> id).equals(id)) {
             throw fail(new ConfigException("The " + (isInput(topic) ? "input" : "ledger") + " topic " + topic
                     + " was deleted and created again, so the ledger records do not match the input records. "
                     + Remedies.NEW_LEDGER));

@@ -120,7 +120,7 @@ public final class Ledgers {
             long startOffset = startOffsets.getOrDefault(input, -1L);
             // Without a start offset, share.auto.offset.reset decides, and only the first records can show a problem.
             switch (resetsAtStart
-                    .computeIfAbsent(input, partition -> new ResetDetector())
+                    .computeIfAbsent(input, _ -> new ResetDetector())
                     .reported(startOffset < 0 ? floor : startOffset, floor, clock.nanos())) {
                 case RESET -> throw Remedies.reset(settings.groupId, input, startOffset, floor);
                 case ASK_AGAIN ->
@@ -150,7 +150,7 @@ public final class Ledgers {
                     notTrimmed(e);
                 }
             } while (stop.pause(INTERVAL));
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             LOG.debug("{}: the thread that trims the ledger was interrupted", settings.name);
         }
     }

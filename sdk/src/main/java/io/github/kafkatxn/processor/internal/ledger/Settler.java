@@ -88,7 +88,7 @@ final class Settler {
                 topics.requireIntact();
                 wait = waiting.isEmpty() ? idle() : trySettle(listener);
             }
-        } catch (InterruptException e) {
+        } catch (InterruptException _) {
             throw new InterruptedException();
         } finally {
             Thread.interrupted();

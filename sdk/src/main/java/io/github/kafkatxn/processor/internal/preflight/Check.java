@@ -20,7 +20,8 @@ public enum Check {
     GROUP_ACCESS("the ACL for the group", AtStart.SKIPPED, ClusterChecks::group),
     SHARE_FEATURES("the features for share groups", AtStart.STOPS, ShareChecks::features),
     SHARE_SETTINGS("the settings of the share group", AtStart.STOPS, ShareChecks::settings),
-    SHARE_COMMITS("that the processor may commit ledger records and dead letters", AtStart.STOPS, ShareChecks::mayCommit),
+    SHARE_COMMITS(
+            "that the processor may commit ledger records and dead letters", AtStart.STOPS, ShareChecks::mayCommit),
     TRANSACTIONS("the transactional ids", AtStart.SKIPPED, ClusterChecks::transactions),
     DELETED_JOBS("for deleted input records", AtStart.WARNS, DeletedJobsCheck::run),
     TOPIC_NEEDS("the settings of the library's topics", AtStart.WARNS, LibraryTopicCheck::allNeeds),

@@ -79,11 +79,11 @@ final class ClusterChecks {
                     .transactions()
                     .fence(List.of(run.needs.unusedTransactionalId()), timeout, run.deadline())
                     .get();
-        } catch (AuthorizationException e) {
+        } catch (AuthorizationException _) {
             run.findings.addError(Findings.missingAcl(
                     AclOperation.WRITE,
                     "the transactional id " + run.needs.group().groupId() + "/ (pattern type PREFIXED)"));
-        } catch (InvalidTxnTimeoutException e) {
+        } catch (InvalidTxnTimeoutException _) {
             run.findings.addError(
                     "transaction.timeout.ms=" + timeout.toMillis()
                             + " is above transaction.max.timeout.ms of the brokers. Decrease it. If you have not set it,"

@@ -167,9 +167,9 @@ public final class RenamedGroupCheck {
             return check.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             reason = String.valueOf(e.getCause());
-        } catch (TimeoutException e) {
+        } catch (TimeoutException _) {
             reason = "the database has not answered in time";
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             reason = "the thread was interrupted before the database answered";
         }

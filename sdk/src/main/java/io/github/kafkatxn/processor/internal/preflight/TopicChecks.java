@@ -69,7 +69,7 @@ final class TopicChecks {
     private static Map<String, Set<AclOperation>> operations(Needs needs) {
         Map<String, Set<AclOperation>> operations = new TreeMap<>();
         Function<String, Set<AclOperation>> of =
-                topic -> operations.computeIfAbsent(topic, name -> EnumSet.noneOf(AclOperation.class));
+                topic -> operations.computeIfAbsent(topic, _ -> EnumSet.noneOf(AclOperation.class));
         needs.group().inputs().forEach(topic -> of.apply(topic).add(AclOperation.READ));
         needs.outputTopics().forEach(topic -> of.apply(topic).add(AclOperation.WRITE));
         for (LibraryTopic topic : needs.requiredLibraryTopics()) {

@@ -300,10 +300,10 @@ public final class SharedCore {
         public CommitStep awaitStep(CommitProtocol protocol, CommitFact fact) throws InterruptedException {
             lock.lock();
             try {
-                CommitStep step = decide(core -> protocol.next(fact, clock.nanos()));
+                CommitStep step = decide(_ -> protocol.next(fact, clock.nanos()));
                 while (step instanceof CommitStep.Wait) {
                     awaitChangeUntil(Times.NEVER);
-                    step = decide(core -> protocol.next(CommitFact.DONE, clock.nanos()));
+                    step = decide(_ -> protocol.next(CommitFact.DONE, clock.nanos()));
                 }
                 return step;
             } finally {

@@ -98,6 +98,6 @@ final class OutageLog {
                     duration.toMillis());
         }
         loggedCurrentOutage = false;
-        warnings.replaceAll((problem, last) -> new Warning(last.time(), last.message(), null));
+        warnings.replaceAll((_, last) -> new Warning(last.time(), last.message(), null));
     }
 }

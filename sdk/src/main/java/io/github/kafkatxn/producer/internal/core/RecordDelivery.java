@@ -51,7 +51,9 @@ public final class RecordDelivery {
             if (late != null && futile.hasEnded()) {
                 end.recordsAreStuck();
                 return notDelivered(
-                        late, futile.usualEnd(), end.hasRefusedLogin() ? ", and a broker refuses the authentication" : "");
+                        late,
+                        futile.usualEnd(),
+                        end.hasRefusedLogin() ? ", and a broker refuses the authentication" : "");
             }
             if (late != null) {
                 return notDelivered(

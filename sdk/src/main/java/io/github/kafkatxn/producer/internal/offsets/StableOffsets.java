@@ -83,7 +83,7 @@ public final class StableOffsets implements AutoCloseable {
         retries.run(
                 () -> read(send(coordinator, group, partitions, stable, deadline), offsets),
                 last -> new TimeoutException("an open transaction still contains offsets of " + partitions, last),
-                cause -> {},
+                _ -> {},
                 deadline);
         return offsets;
     }

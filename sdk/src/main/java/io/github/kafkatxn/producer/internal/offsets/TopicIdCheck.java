@@ -57,7 +57,7 @@ final class TopicIdCheck extends AbstractRequest.Builder<AbstractRequest> {
                             .anyMatch(partition -> partition.errorCode() == Errors.NONE.code()))
                     .forEach(topic ->
                             unconfirmed.removeIf(name -> topic.topicId().equals(ids.get(name))));
-        } catch (UnsupportedVersionException e) {
+        } catch (UnsupportedVersionException _) {
             // The broker is too old for topic ids in OffsetFetch, so it confirms none.
         }
         return unconfirmed;

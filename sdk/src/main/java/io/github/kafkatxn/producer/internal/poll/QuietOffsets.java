@@ -127,9 +127,9 @@ final class QuietOffsets {
                         .ifPresent(own -> offsets.put(partition, own)));
             }
             complete = true;
-        } catch (WakeupException e) {
+        } catch (WakeupException _) {
             consumer.wakeup(); // It belongs to the next poll.
-        } catch (KafkaException e) {
+        } catch (KafkaException _) {
             // The records of this transaction must not fail for a renewal.
         }
         dueAt = System.nanoTime() + schedule.afterAssignment().toNanos();
@@ -150,7 +150,7 @@ final class QuietOffsets {
             Map<String, Boolean> sameTopics) {
         return history.missed(group, partition, reported)
                 .filter(own -> positions.isAt(consumer, partition, own.offset()))
-                .filter(own -> reported != null
+                .filter(_ -> reported != null
                         || sameTopics.computeIfAbsent(
                                 partition.topic(),
                                 topic -> new SeekBack(consumer, history)

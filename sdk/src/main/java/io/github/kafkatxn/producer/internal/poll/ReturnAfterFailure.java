@@ -71,7 +71,7 @@ final class ReturnAfterFailure {
                     suspend(consumer, partition);
                 }
                 seeks.putBack(partition, startOf(partition, first));
-            } catch (IllegalStateException lost) {
+            } catch (IllegalStateException _) {
                 // With group.protocol=consumer, a partition can go at any time. The others still need their seek.
             }
         }

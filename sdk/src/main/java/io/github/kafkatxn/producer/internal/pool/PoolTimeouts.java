@@ -41,7 +41,7 @@ public final class PoolTimeouts {
     /** The producer has just sent to the topics of the batch, so it knows them without a request. */
     static void note(Replicas replicas, BareProducer<?, ?> producer, PendingBatch batch) {
         for (String topic : batch.topics()) {
-            replicas.note(producer.partitionsFor(topic).<List<PartitionInfo>>fold(found -> found, error -> List.of()));
+            replicas.note(producer.partitionsFor(topic).<List<PartitionInfo>>fold(found -> found, _ -> List.of()));
         }
     }
 

@@ -61,8 +61,7 @@ public final class TakenAcknowledgements {
         of.types().forEach((offset, type) -> {
             if (type != null) {
                 acquired.add(readable.computeIfAbsent(
-                        offset,
-                        unreadable -> new ConsumerRecord<>(partition.topic(), partition.partition(), offset, "", "")));
+                        offset, _ -> new ConsumerRecord<>(partition.topic(), partition.partition(), offset, "", "")));
             }
         });
     }

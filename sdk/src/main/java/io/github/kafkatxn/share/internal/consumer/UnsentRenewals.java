@@ -52,7 +52,7 @@ final class UnsentRenewals {
         try {
             renewal.acknowledge(AcknowledgeType.RELEASE);
             return true;
-        } catch (IllegalStateException sent) {
+        } catch (IllegalStateException _) {
             return false;
         }
     }

@@ -130,7 +130,7 @@ public final class AcknowledgementHistory {
                 receivers.removeIf(StrictConsumerFacts::hasFailed);
                 receivers.add(transaction);
                 // The outputs may follow their acknowledgements.
-                return checkVoidAccepts(transaction, origin -> true);
+                return checkVoidAccepts(transaction, _ -> true);
             }
         }
 

@@ -53,7 +53,7 @@ public final class StrictConsumerFacts {
 
     /** Counts a record of the application, even if the transaction rejects it. */
     public void countRecord(String topic) {
-        recordsByTopic.computeIfAbsent(topic, name -> new AtomicLong()).incrementAndGet();
+        recordsByTopic.computeIfAbsent(topic, _ -> new AtomicLong()).incrementAndGet();
     }
 
     /** The coordinator has confirmed the commit. Call this before {@link #end()}. */

@@ -79,8 +79,7 @@ final class AddPartitionsToTxnHandler implements ApiHandler<AddPartitionsToTxnRe
             partitions.forEach(partition -> errors.put(partition, Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
         }
         if (call.version() < PRODUCER_FENCED_SINCE) {
-            errors.replaceAll(
-                    (partition, error) -> error == Errors.PRODUCER_FENCED ? Errors.INVALID_PRODUCER_EPOCH : error);
+            errors.replaceAll((_, error) -> error == Errors.PRODUCER_FENCED ? Errors.INVALID_PRODUCER_EPOCH : error);
         }
         return new AddPartitionsToTxnResponseData().setResultsByTopicV3AndBelow(results(errors));
     }

@@ -127,7 +127,7 @@ final class AlterShareGroupOffsetsHandler implements ApiHandler<AlterShareGroupO
     private void markInitialised(String group, List<AssignedPartition> initialised) {
         try {
             node.groups().shardOf(group).share().addInitialised(group, initialised);
-        } catch (ApiException e) {
+        } catch (ApiException _) {
             // The group has moved to another coordinator. When a member joins, that coordinator initialises partitions
             // that are new to the group once more. This discards their start offsets.
             initialised.clear();

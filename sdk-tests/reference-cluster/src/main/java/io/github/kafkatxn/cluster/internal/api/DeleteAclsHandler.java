@@ -51,7 +51,7 @@ final class DeleteAclsHandler implements ApiHandler<DeleteAclsRequestData> {
         if (error != Errors.NONE) {
             call.answer(new DeleteAclsResponseData()
                     .setFilterResults(call.request().filters().stream()
-                            .map(filter -> new DeleteAclsFilterResult()
+                            .map(_ -> new DeleteAclsFilterResult()
                                     .setErrorCode(error.code())
                                     .setErrorMessage(AclChecks.message(error)))
                             .toList()));

@@ -66,7 +66,7 @@ final class DeleteGroupsHandler implements ApiHandler<DeleteGroupsRequestData> {
             for (AssignedPartition partition : shared) {
                 pending.add();
                 SharePartitionKey key = new SharePartitionKey(id, partition.topicId(), partition.partition());
-                node.share().persister().delete(key, error -> pending.complete());
+                node.share().persister().delete(key, _ -> pending.complete());
             }
             return Errors.NONE;
         } catch (ApiException e) {

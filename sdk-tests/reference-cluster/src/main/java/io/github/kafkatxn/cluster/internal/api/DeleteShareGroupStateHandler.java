@@ -50,7 +50,7 @@ final class DeleteShareGroupStateHandler implements ApiHandler<DeleteShareGroupS
                                     topic.topicId(),
                                     topic.partitions(),
                                     PartitionData::partition,
-                                    (requested, key, shard) -> result(key.partition(), shard.delete(key)),
+                                    (_, key, shard) -> result(key.partition(), shard.delete(key)),
                                     DeleteShareGroupStateHandler::result)));
         }
         call.answer(response);

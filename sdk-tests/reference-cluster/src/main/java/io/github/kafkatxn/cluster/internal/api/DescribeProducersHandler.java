@@ -72,7 +72,7 @@ final class DescribeProducersHandler implements ApiHandler<DescribeProducersRequ
     private Errors check(String principal, String topic) {
         try {
             Topic.validate(topic);
-        } catch (InvalidTopicException e) {
+        } catch (InvalidTopicException _) {
             return Errors.INVALID_TOPIC_EXCEPTION;
         }
         if (!node.authorizer().allows(principal, AclOperation.READ, ResourceType.TOPIC, topic)) {

@@ -107,7 +107,7 @@ final class DescribeShareGroupOffsetsHandler implements ApiHandler<DescribeShare
         for (AssignedPartition partition :
                 node.groups().shardOf(requested.groupId()).share().partitions(requested.groupId())) {
             image.topic(partition.topicId())
-                    .ifPresent(topic -> topics.computeIfAbsent(topic.name(), name -> new ArrayList<>())
+                    .ifPresent(topic -> topics.computeIfAbsent(topic.name(), _ -> new ArrayList<>())
                             .add(partition.partition()));
         }
         return topics;

@@ -64,7 +64,7 @@ final class ElectLeadersHandler implements ApiHandler<ElectLeadersRequestData> {
 
     private static ElectLeadersResponseData failed(Call<ElectLeadersRequestData> call, Errors error) {
         Collection<TopicPartitions> topics = call.request().topicPartitions();
-        ElectLeadersResponseData response = response(topics == null ? List.of() : topics, partition -> error);
+        ElectLeadersResponseData response = response(topics == null ? List.of() : topics, _ -> error);
         return call.version() == 0 ? response : response.setErrorCode(error.code());
     }
 

@@ -152,7 +152,7 @@ final class IncrementalAlterConfigsHandler implements ApiHandler<IncrementalAlte
         }
         Map<String, String> configs = new HashMap<>();
         if (!replace) {
-            configs.putAll(topic.filter(found -> isTopic)
+            configs.putAll(topic.filter(_ -> isTopic)
                     .map(TopicInfo::configs)
                     .orElseGet(() -> controller.image().groupConfigs(name)));
         }

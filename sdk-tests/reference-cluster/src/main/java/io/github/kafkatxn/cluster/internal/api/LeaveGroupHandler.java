@@ -67,7 +67,7 @@ final class LeaveGroupHandler implements ApiHandler<LeaveGroupRequestData> {
     private static Errors leave(ClassicProtocol classic, String group, MemberIdentity member) {
         try {
             return classic.leave(group, member);
-        } catch (UnknownMemberIdException e) {
+        } catch (UnknownMemberIdException _) {
             return Errors.UNKNOWN_MEMBER_ID;
         }
     }

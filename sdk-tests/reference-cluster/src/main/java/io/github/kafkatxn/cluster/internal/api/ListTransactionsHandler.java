@@ -64,7 +64,7 @@ final class ListTransactionsHandler implements ApiHandler<ListTransactionsReques
                             call, AclOperation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, metadata.transactionalId()))
                     .forEach(metadata -> response.transactionStates().add(entry(metadata)));
             call.answer(response);
-        } catch (PatternSyntaxException e) {
+        } catch (PatternSyntaxException _) {
             call.answer(new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code()));
         }
     }

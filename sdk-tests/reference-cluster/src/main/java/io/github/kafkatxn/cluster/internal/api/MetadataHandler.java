@@ -129,7 +129,7 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData> {
     private Errors unknownTopic(Call<MetadataRequestData> call, String name) {
         try {
             Topic.validate(name);
-        } catch (InvalidTopicException e) {
+        } catch (InvalidTopicException _) {
             return Errors.INVALID_TOPIC_EXCEPTION;
         }
         boolean create = node.settings().flag("auto.create.topics.enable")

@@ -54,8 +54,7 @@ final class ReadShareGroupStateSummaryHandler implements ApiHandler<ReadShareGro
                                     topic.topicId(),
                                     topic.partitions(),
                                     PartitionData::partition,
-                                    (requested, key, shard) ->
-                                            summary(key.partition(), shard.read(key, NO_LEADER_EPOCH)),
+                                    (_, key, shard) -> summary(key.partition(), shard.read(key, NO_LEADER_EPOCH)),
                                     ReadShareGroupStateSummaryHandler::refused)));
         }
         call.answer(response);

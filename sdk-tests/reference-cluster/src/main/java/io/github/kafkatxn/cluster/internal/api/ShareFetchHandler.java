@@ -138,7 +138,7 @@ final class ShareFetchHandler implements ApiHandler<ShareFetchRequestData> {
                         ShareRequests.lockDurationMs(node, call.request().groupId()));
         Map<PartitionId, PartitionData> all = new LinkedHashMap<>(fetched);
         acknowledged.forEach((partitionId, error) -> all.computeIfAbsent(
-                        partitionId, key -> PendingShareFetch.empty(partitionId.partition()))
+                        partitionId, _ -> PendingShareFetch.empty(partitionId.partition()))
                 .setAcknowledgeErrorCode(error.code()));
         Leaders.Hints hints = new Leaders(node).hints();
         all.forEach((partitionId, data) -> {

@@ -101,7 +101,7 @@ final class ShareGroupHeartbeatHandler implements ApiHandler<ShareGroupHeartbeat
     private void onInitialised(String group, List<AssignedPartition> initialised) {
         try {
             node.groups().shardOf(group).share().addInitialised(group, initialised);
-        } catch (ApiException e) {
+        } catch (ApiException _) {
             // The group has a new coordinator, which initialises the same partitions again. That has no effect.
             initialising.remove(group);
         }

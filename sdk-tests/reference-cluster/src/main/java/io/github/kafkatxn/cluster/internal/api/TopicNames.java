@@ -13,7 +13,7 @@ final class TopicNames {
         try {
             Topic.validate(name);
             return Errors.UNKNOWN_TOPIC_OR_PARTITION;
-        } catch (InvalidTopicException e) {
+        } catch (InvalidTopicException _) {
             return Errors.INVALID_TOPIC_EXCEPTION;
         }
     }

@@ -225,7 +225,7 @@ final class TxnShareAcknowledgeHandler implements ApiHandler<Request> {
 
     private static void answer(Call<Request> call, Map<SharePartitionKey, Errors> results) {
         Map<Uuid, List<PartitionResult>> topics = new LinkedHashMap<>();
-        results.forEach((key, error) -> topics.computeIfAbsent(key.topicId(), id -> new ArrayList<>())
+        results.forEach((key, error) -> topics.computeIfAbsent(key.topicId(), _ -> new ArrayList<>())
                 .add(new PartitionResult(
                         key.partition(), error.code(), error == Errors.NONE ? null : error.message())));
         List<TopicResult> answered = new ArrayList<>();

@@ -66,7 +66,7 @@ final class BoundedRequestLog implements RequestLog {
 
     @Override
     public List<LoggedRequest> list() {
-        return select(entry -> true);
+        return select(_ -> true);
     }
 
     synchronized List<LoggedRequest> select(Predicate<RequestLogEntry> condition) {

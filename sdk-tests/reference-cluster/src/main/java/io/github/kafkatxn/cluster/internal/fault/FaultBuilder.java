@@ -144,7 +144,7 @@ final class FaultBuilder extends SelectionBuilder<Fault> implements Fault {
         return rule("handle twice", (intercepted, rule) -> {
             ApiMessage again =
                     (ApiMessage) intercepted.pending().request().body().duplicate();
-            intercepted.handle(first -> {
+            intercepted.handle(_ -> {
                 rule.hit();
                 intercepted.handle(again, intercepted::finish);
             });
@@ -185,7 +185,7 @@ final class FaultBuilder extends SelectionBuilder<Fault> implements Fault {
     private FaultRule insteadOfResponse(String what, ResponseAction action) {
         return rule(
                 what,
-                (intercepted, rule) -> intercepted.handle(lost -> {
+                (intercepted, rule) -> intercepted.handle(_ -> {
                     rule.hit();
                     intercepted.finish(action);
                 }));

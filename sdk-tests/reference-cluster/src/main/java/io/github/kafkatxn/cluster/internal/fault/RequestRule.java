@@ -28,7 +28,7 @@ final class RequestRule extends Rule {
         super(requestFilter + ", " + trigger + ": observe", false, trigger, onRemove);
         this.requestFilter = requestFilter;
         this.observes = true;
-        this.effect = (intercepted, rule) -> rule.hit();
+        this.effect = (_, rule) -> rule.hit();
     }
 
     RequestFilter requestFilter() {

@@ -64,7 +64,7 @@ final class ClassicGroup extends Group {
         try {
             return members.values().stream()
                     .anyMatch(member -> member.subscription(protocol).topics().contains(topic));
-        } catch (SchemaException e) {
+        } catch (SchemaException _) {
             return true;
         }
     }

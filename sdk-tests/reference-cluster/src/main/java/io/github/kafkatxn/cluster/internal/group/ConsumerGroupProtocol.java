@@ -325,7 +325,7 @@ public final class ConsumerGroupProtocol {
         Map<Uuid, List<Integer>> topics = new HashMap<>();
         member.assigned()
                 .keySet()
-                .forEach(partition -> topics.computeIfAbsent(partition.topicId(), id -> new ArrayList<>())
+                .forEach(partition -> topics.computeIfAbsent(partition.topicId(), _ -> new ArrayList<>())
                         .add(partition.partition()));
         Assignment assignment = new Assignment();
         topics.forEach((id, partitions) -> assignment

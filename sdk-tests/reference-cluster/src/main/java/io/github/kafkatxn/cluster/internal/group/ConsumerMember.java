@@ -174,7 +174,7 @@ final class ConsumerMember {
     void leaveTemporarily() {
         transitionTo(State.STABLE, STATIC_LEAVE_EPOCH);
         revoking.clear();
-        assigned.replaceAll((partition, epochBefore) -> 0);
+        assigned.replaceAll((_, _) -> 0);
     }
 
     void setSessionTimer(EventLoop.@Nullable Timer timer) {

@@ -106,7 +106,7 @@ public final class GroupShard {
     }
 
     void dropDeletedTopics(ClusterImage now) {
-        store.deleteOffsets((partition, offset) -> now.topic(offset.topicId()).isEmpty());
+        store.deleteOffsets((_, offset) -> now.topic(offset.topicId()).isEmpty());
     }
 
     void resign() {

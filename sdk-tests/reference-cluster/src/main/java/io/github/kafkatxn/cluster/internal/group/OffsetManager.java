@@ -232,7 +232,7 @@ public final class OffsetManager {
     private static CommitCheck replaceStaleMemberEpoch(Supplier<CommitCheck> check) {
         try {
             return check.get();
-        } catch (StaleMemberEpochException e) {
+        } catch (StaleMemberEpochException _) {
             throw Errors.ILLEGAL_GENERATION.exception();
         }
     }

@@ -24,12 +24,12 @@ final class OffsetStore {
     private final Map<Long, Map<String, Map<TopicPartition, CommittedOffset>>> pending = new HashMap<>();
 
     void commit(String group, TopicPartition partition, CommittedOffset offset) {
-        committed.computeIfAbsent(group, id -> new TreeMap<>(BY_NAME)).put(partition, offset);
+        committed.computeIfAbsent(group, _ -> new TreeMap<>(BY_NAME)).put(partition, offset);
     }
 
     void addPending(long producerId, String group, TopicPartition partition, CommittedOffset offset) {
-        pending.computeIfAbsent(producerId, id -> new TreeMap<>())
-                .computeIfAbsent(group, id -> new TreeMap<>(BY_NAME))
+        pending.computeIfAbsent(producerId, _ -> new TreeMap<>())
+                .computeIfAbsent(group, _ -> new TreeMap<>(BY_NAME))
                 .put(partition, offset);
     }
 

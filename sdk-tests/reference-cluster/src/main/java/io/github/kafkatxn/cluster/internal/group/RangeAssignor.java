@@ -39,7 +39,7 @@ final class RangeAssignor implements Assignor {
         for (int i = 0; i < subscribers.size(); i++) {
             int rangeSize = count / subscribers.size() + (i < count % subscribers.size() ? 1 : 0);
             for (int end = next + rangeSize; next < end; next++) {
-                result.computeIfAbsent(subscribers.get(i), id -> new TreeSet<>())
+                result.computeIfAbsent(subscribers.get(i), _ -> new TreeSet<>())
                         .add(new AssignedPartition(topic, next));
             }
         }

@@ -245,7 +245,7 @@ public final class ShareGroupProtocol {
     private static Assignment assignment(ShareMember member) {
         Map<Uuid, List<Integer>> topics = new TreeMap<>();
         new TreeSet<>(member.assigned())
-                .forEach(partition -> topics.computeIfAbsent(partition.topicId(), id -> new ArrayList<>())
+                .forEach(partition -> topics.computeIfAbsent(partition.topicId(), _ -> new ArrayList<>())
                         .add(partition.partition()));
         Assignment assignment = new Assignment();
         topics.forEach((id, partitions) -> assignment

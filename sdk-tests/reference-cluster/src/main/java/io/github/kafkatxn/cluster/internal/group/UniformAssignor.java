@@ -75,7 +75,7 @@ final class UniformAssignor implements Assignor {
     }
 
     private static Set<AssignedPartition> partitionsOf(Map<String, Set<AssignedPartition>> result, String id) {
-        return result.computeIfAbsent(id, absent -> new TreeSet<>());
+        return result.computeIfAbsent(id, _ -> new TreeSet<>());
     }
 
     private static List<AssignedPartition> all(Map<Uuid, Integer> topics) {

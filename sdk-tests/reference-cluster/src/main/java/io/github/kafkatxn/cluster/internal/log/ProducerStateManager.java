@@ -54,7 +54,7 @@ final class ProducerStateManager {
             return Verification.notNeeded();
         }
         VerificationState pending =
-                verifications.computeIfAbsent(producerId, id -> new VerificationState(epochBump, epoch, firstSequence));
+                verifications.computeIfAbsent(producerId, _ -> new VerificationState(epochBump, epoch, firstSequence));
         pending.update(epoch, firstSequence);
         return Verification.needed(pending.guard);
     }
@@ -108,7 +108,7 @@ final class ProducerStateManager {
 
     /** Updates the state after a batch was appended. */
     void update(RecordBatch batch) {
-        states.computeIfAbsent(batch.producerId(), id -> new ProducerStateEntry())
+        states.computeIfAbsent(batch.producerId(), _ -> new ProducerStateEntry())
                 .update(batch);
         if (batch.isTransactional()) {
             verifications.remove(batch.producerId());
@@ -117,7 +117,7 @@ final class ProducerStateManager {
 
     /** Updates the state after a transaction marker was appended. */
     void endTransaction(TransactionMarker marker, long timestamp) {
-        states.computeIfAbsent(marker.producerId(), id -> new ProducerStateEntry())
+        states.computeIfAbsent(marker.producerId(), _ -> new ProducerStateEntry())
                 .endTransaction(marker, timestamp);
         VerificationState pending = verifications.get(marker.producerId());
         boolean belongsToNextTransaction =

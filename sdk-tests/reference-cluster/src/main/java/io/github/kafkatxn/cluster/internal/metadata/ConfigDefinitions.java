@@ -96,7 +96,7 @@ final class ConfigDefinitions {
         try {
             return reset.startsWith(prefix)
                     && !Duration.parse(reset.substring(prefix.length())).isNegative();
-        } catch (DateTimeParseException e) {
+        } catch (DateTimeParseException _) {
             return false;
         }
     }

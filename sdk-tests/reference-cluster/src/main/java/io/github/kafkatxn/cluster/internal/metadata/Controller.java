@@ -93,7 +93,7 @@ public final class Controller {
      */
     public void nodeDown(int id) {
         Map<Integer, NodeInfo> nodes = new HashMap<>(image.nodesById());
-        nodes.computeIfPresent(id, (key, node) -> new NodeInfo(id, node.host(), node.port(), false));
+        nodes.computeIfPresent(id, (_, node) -> new NodeInfo(id, node.host(), node.port(), false));
         publish(
                 nodes,
                 mapPartitions(partition -> partition.leader() == id

@@ -76,7 +76,7 @@ public final class ControllerThread implements AutoCloseable {
             if (last != null) {
                 last.join(LIMIT_MS);
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }

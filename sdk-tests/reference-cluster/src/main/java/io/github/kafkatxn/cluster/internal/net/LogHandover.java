@@ -94,7 +94,7 @@ public final class LogHandover {
         }
         PartitionLog log = available.remove(id);
         if (log == null) {
-            waiting.computeIfAbsent(id, key -> new ArrayDeque<>()).add(onLog);
+            waiting.computeIfAbsent(id, _ -> new ArrayDeque<>()).add(onLog);
         }
         return log;
     }

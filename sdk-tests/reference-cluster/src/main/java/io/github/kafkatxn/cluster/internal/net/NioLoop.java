@@ -136,7 +136,7 @@ final class NioLoop implements EventLoop, AutoCloseable {
             if (thread.isAlive()) {
                 throw new IllegalStateException(thread.getName() + " did not end within " + LIMIT_MS + " ms");
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
@@ -161,7 +161,7 @@ final class NioLoop implements EventLoop, AutoCloseable {
                         thread.getName(),
                         LIMIT_MS);
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
@@ -171,7 +171,7 @@ final class NioLoop implements EventLoop, AutoCloseable {
             if (!latch.await(millis, TimeUnit.MILLISECONDS)) {
                 throw new IllegalStateException("the node did not pause within " + millis + " ms");
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }

@@ -166,7 +166,7 @@ public final class Node {
             return bound;
         });
         loop.start();
-        inspect(node -> {
+        inspect(_ -> {
             transactions.start();
             return bound;
         });
@@ -179,11 +179,11 @@ public final class Node {
      */
     public void stop() {
         resume();
-        controller.call(decide -> {
+        controller.call(_ -> {
             unsubscribe.run();
             return true;
         });
-        inspect(node -> {
+        inspect(_ -> {
             server.close();
             allPeers().forEach(PeerConnections::close);
             transactions.close();
@@ -235,7 +235,7 @@ public final class Node {
      * @param node the id of the other node
      */
     public void cut(int node) {
-        inspect(here -> {
+        inspect(_ -> {
             allPeers().forEach(each -> each.cut(node));
             return true;
         });
@@ -247,7 +247,7 @@ public final class Node {
      * @param node the id of the other node
      */
     public void join(int node) {
-        inspect(here -> {
+        inspect(_ -> {
             allPeers().forEach(each -> each.join(node));
             return true;
         });

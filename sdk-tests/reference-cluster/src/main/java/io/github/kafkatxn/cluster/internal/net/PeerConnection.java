@@ -124,7 +124,7 @@ final class PeerConnection implements NioLoop.ReadyListener {
         }
         try {
             return OptionalInt.of(Integer.parseInt(clientId.substring(CLIENT_ID_PREFIX.length())));
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException _) {
             return OptionalInt.empty();
         }
     }
@@ -195,9 +195,9 @@ final class PeerConnection implements NioLoop.ReadyListener {
     }
 
     private void logIn(PeerCredentials credentials) {
-        writeOrClose(new SaslHandshakeRequestData().setMechanism("PLAIN"), SASL_VERSION, then(handshake -> {
+        writeOrClose(new SaslHandshakeRequestData().setMechanism("PLAIN"), SASL_VERSION, then(_ -> {
             SaslAuthenticateRequestData token = new SaslAuthenticateRequestData().setAuthBytes(credentials.token());
-            writeOrClose(token, SASL_VERSION, then(authenticated -> sendAll()));
+            writeOrClose(token, SASL_VERSION, then(_ -> sendAll()));
         }));
     }
 

@@ -69,7 +69,7 @@ final class PeerConnections implements Peers {
                     new PeerConnection(loop, nodeId, target.get(), settings, () -> connections.remove(node));
             connections.put(node, connection);
             return Optional.of(connection);
-        } catch (IOException e) {
+        } catch (IOException _) {
             return Optional.empty();
         }
     }

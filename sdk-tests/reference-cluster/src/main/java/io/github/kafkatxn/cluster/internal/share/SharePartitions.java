@@ -104,7 +104,7 @@ public final class SharePartitions {
         List.copyOf(loaded.values()).stream()
                 .filter(share -> share.led().id().equals(partition) && isStoredThere.test(share.key()))
                 .forEach(share -> share.endTransaction(marker));
-        loading.forEach((key, pending) -> {
+        loading.forEach((_, pending) -> {
             if (pending.led.id().equals(partition)) {
                 pending.markers.add(marker);
             }

@@ -79,7 +79,7 @@ public final class ShareStatePersister {
                 InitializeShareGroupStateResponseData.class,
                 response -> response.results().getFirst().partitions().getFirst(),
                 InitializeShareGroupStateResponseData.PartitionResult::errorCode,
-                (error, result) -> done.accept(error)));
+                (error, _) -> done.accept(error)));
     }
 
     /**
@@ -138,7 +138,7 @@ public final class ShareStatePersister {
                 WriteShareGroupStateResponseData.class,
                 response -> response.results().getFirst().partitions().getFirst(),
                 WriteShareGroupStateResponseData.PartitionResult::errorCode,
-                (error, result) -> done.accept(error)));
+                (error, _) -> done.accept(error)));
     }
 
     /**
@@ -187,7 +187,7 @@ public final class ShareStatePersister {
                 DeleteShareGroupStateResponseData.class,
                 response -> response.results().getFirst().partitions().getFirst(),
                 DeleteShareGroupStateResponseData.PartitionResult::errorCode,
-                (error, result) -> done.accept(error)));
+                (error, _) -> done.accept(error)));
     }
 
     /** A request for one share partition, whose response has exactly one result. */

@@ -254,7 +254,7 @@ public final class ShareStateShard {
         } else if (update.initial()) {
             states.put(key, new ShareState(update.stateEpoch(), update.leaderEpoch(), update.startOffset()));
         } else {
-            states.computeIfPresent(key, (same, state) -> {
+            states.computeIfPresent(key, (_, state) -> {
                 state.update(update.leaderEpoch(), update.startOffset(), update.completeCount(), update.batches());
                 return state;
             });

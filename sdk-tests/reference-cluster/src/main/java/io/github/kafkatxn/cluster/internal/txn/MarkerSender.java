@@ -141,7 +141,7 @@ final class MarkerSender {
             if (info.isEmpty()) {
                 transaction.written(partition); // deleted
             } else if (now.isAlive(info.get().leader())) {
-                byNode.computeIfAbsent(info.get().leader(), node -> new ArrayList<>())
+                byNode.computeIfAbsent(info.get().leader(), _ -> new ArrayList<>())
                         .add(partition);
             } else {
                 toRetry.add(partition);
@@ -153,7 +153,7 @@ final class MarkerSender {
     }
 
     private void enqueue(int node, NodeMarker nodeMarker) {
-        List<NodeMarker> queue = queues.computeIfAbsent(node, key -> new ArrayList<>());
+        List<NodeMarker> queue = queues.computeIfAbsent(node, _ -> new ArrayList<>());
         queue.add(nodeMarker);
         if (queue.size() == 1) {
             // Markers that are queued before the loop runs this task share the request.

@@ -111,7 +111,7 @@ public final class PartitionVerification {
             return;
         }
         int node = coordinator.get().id();
-        CoordinatorQueue queue = queues.computeIfAbsent(node, key -> new CoordinatorQueue());
+        CoordinatorQueue queue = queues.computeIfAbsent(node, _ -> new CoordinatorQueue());
         enqueue(queue, pending);
         send(node, queue);
     }

@@ -123,7 +123,7 @@ final class TransactionStateManager {
                 .ifPresent(shard -> shard.states()
                         .computeIfPresent(
                                 transactionalId,
-                                (id, stored) ->
+                                (_, stored) ->
                                         stored.state().isPrepared() ? stored.withoutPartition(partition) : stored));
     }
 

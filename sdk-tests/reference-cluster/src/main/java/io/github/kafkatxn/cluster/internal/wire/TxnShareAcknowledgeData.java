@@ -26,8 +26,8 @@ public final class TxnShareAcknowledgeData {
             NAME,
             () -> new Request(null, "", -1, (short) -1, "", -1, List.of()),
             () -> new Response(0, (short) 0, List.of()),
-            version -> 2,
-            version -> 1);
+            _ -> 2,
+            _ -> 1);
 
     private TxnShareAcknowledgeData() {}
 

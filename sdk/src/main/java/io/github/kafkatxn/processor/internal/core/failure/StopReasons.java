@@ -56,7 +56,7 @@ public final class StopReasons {
             return error.category() == ErrorCategory.INVALID_CONFIGURATION
                     ? of(error)
                     : of(Kind.UNEXPECTED, message, cause);
-        } catch (Throwable classes) {
+        } catch (Throwable _) {
             // ErrorClassifier itself has failed, for example because its classes cannot be loaded. The processor still
             // needs a reason to report, so use the plain message.
             return of(Kind.UNEXPECTED, message, cause);

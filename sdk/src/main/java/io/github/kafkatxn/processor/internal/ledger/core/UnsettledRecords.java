@@ -84,7 +84,7 @@ public final class UnsettledRecords<R> {
         waiting.values().stream()
                 .map(Waiting::input)
                 .distinct()
-                .filter(input -> views.withView(input, view -> true).isEmpty())
+                .filter(input -> views.withView(input, _ -> true).isEmpty())
                 .forEach(unread::add);
         return new LinkedHashSet<>(unread);
     }
@@ -100,7 +100,7 @@ public final class UnsettledRecords<R> {
     /** {@return what the ledger says about each waiting record, if its ledger partition is read to the end} */
     public Map<R, Standing> standings() {
         Map<TopicPartition, Map<R, Waiting>> byInput = new LinkedHashMap<>();
-        waiting.forEach((record, place) -> byInput.computeIfAbsent(place.input(), input -> new LinkedHashMap<>())
+        waiting.forEach((record, place) -> byInput.computeIfAbsent(place.input(), _ -> new LinkedHashMap<>())
                 .put(record, place));
         byInput.keySet().removeAll(unread);
         Map<R, Standing> standings = new LinkedHashMap<>();
@@ -152,7 +152,7 @@ public final class UnsettledRecords<R> {
             TopicPartition input = inputOf(entry.getKey());
             Long startOffset = startOffsets.get(input);
             if (startOffset != null && entry.getValue() instanceof Standing.BelowFloor below) {
-                ResetDetector.Verdict verdict = resets.computeIfAbsent(input, partition -> new ResetDetector())
+                ResetDetector.Verdict verdict = resets.computeIfAbsent(input, _ -> new ResetDetector())
                         .reported(startOffset, below.floor(), now);
                 if (verdict == ResetDetector.Verdict.RESET) {
                     return new Finished<>(Map.of(), new Reset(input, startOffset, below.floor()));
