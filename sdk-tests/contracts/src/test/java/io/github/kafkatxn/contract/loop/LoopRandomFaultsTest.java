@@ -178,38 +178,28 @@ class LoopRandomFaultsTest extends LoopFixture {
 
     private FaultRule inject(SplittableRandom random, String protocol) {
         int number = random.nextInt(LOOPS);
-        switch (random.nextInt(9)) {
+        return switch (random.nextInt(9)) {
             case 0, 1 -> {
                 // The new member joins while the others have records.
                 send(2 * KEYS);
                 members.get(number).close();
                 members.set(number, member(number, protocol));
-                return null;
+                yield null;
             }
             case 2 -> {
                 get(admin.fenceProducers(List.of("t" + number)).all());
-                return null;
+                yield null;
             }
             case 3 -> {
                 throwsOnce.set(true);
-                return null;
+                yield null;
             }
-            case 4 -> {
-                return hideCommit();
-            }
-            case 5 -> {
-                return once(ApiKey.END_TXN).answerWith(Errors.PRODUCER_FENCED);
-            }
-            case 6 -> {
-                return once(ApiKey.END_TXN).closeAfterHandling();
-            }
-            case 7 -> {
-                return once(ApiKey.TXN_OFFSET_COMMIT).answerWith(Errors.ILLEGAL_GENERATION);
-            }
-            default -> {
-                return once(ApiKey.PRODUCE).topic("out").answerWith(Errors.INVALID_TXN_STATE);
-            }
-        }
+            case 4 -> hideCommit();
+            case 5 -> once(ApiKey.END_TXN).answerWith(Errors.PRODUCER_FENCED);
+            case 6 -> once(ApiKey.END_TXN).closeAfterHandling();
+            case 7 -> once(ApiKey.TXN_OFFSET_COMMIT).answerWith(Errors.ILLEGAL_GENERATION);
+            default -> once(ApiKey.PRODUCE).topic("out").answerWith(Errors.INVALID_TXN_STATE);
+        };
     }
 
     private Fault once(ApiKey api) {

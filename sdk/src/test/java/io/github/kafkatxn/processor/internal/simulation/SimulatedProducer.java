@@ -165,21 +165,24 @@ final class SimulatedProducer {
                 return;
             }
             SendStep next = core.producers().nextStep(contents, world.now);
-            if (next instanceof SendStep.Send send) {
-                world.note(client.id + " sends", send.records());
-                outputs.add(send);
-            } else if (next instanceof SendStep.Flush) {
-                action = this::flushStep;
-            } else if (next instanceof SendStep.Wait wait) {
-                Promise.PROGRESS.check(
-                        (previous != null && !previous.isCommitted) || !ledger.hasFinishedAcquiredRecords(),
-                        "waits although no record can arrive before its commit",
-                        client.id);
-                sleep(wait.until());
-            } else {
-                flushNanos = outputs.flushNanos();
-                hasEarlyOffsets = next instanceof SendStep.Offsets;
-                action = hasEarlyOffsets ? this::sendOffsetsEarly : this::flush;
+            switch (next) {
+                case SendStep.Send send -> {
+                    world.note(client.id + " sends", send.records());
+                    outputs.add(send);
+                }
+                case SendStep.Flush _ -> action = this::flushStep;
+                case SendStep.Wait wait -> {
+                    Promise.PROGRESS.check(
+                            (previous != null && !previous.isCommitted) || !ledger.hasFinishedAcquiredRecords(),
+                            "waits although no record can arrive before its commit",
+                            client.id);
+                    sleep(wait.until());
+                }
+                case SendStep.Offsets _, SendStep.End _ -> {
+                    flushNanos = outputs.flushNanos();
+                    hasEarlyOffsets = next instanceof SendStep.Offsets;
+                    action = hasEarlyOffsets ? this::sendOffsetsEarly : this::flush;
+                }
             }
         }
 
