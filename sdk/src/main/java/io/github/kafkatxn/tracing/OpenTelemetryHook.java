@@ -43,9 +43,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Any number of processors, producers and outboxes can share one object.
  *
  * <p>Each output, retry record and dead letter carries its span {@code create TOPIC}. A failed attempt has the status
- * error. Names and attributes follow OpenTelemetry's conventions for messaging. Both kinds of span end before the
- * commit, so a span does not prove that its record was committed. For one span for each transaction, with its outcome,
- * add the listener {@code TransactionObservations} from {@code io.github.kafkatxn.metrics}.
+ * error. Names and attributes follow OpenTelemetry's conventions for messaging. The spans of attempts and of records
+ * end before the commit, so a span does not prove that its record was committed. For one span for each transaction,
+ * with its outcome, add the listener {@code TransactionObservations} from {@code io.github.kafkatxn.metrics}.
  *
  * <p>An input without a valid {@code traceparent} starts a new trace. The hook ignores a trace or baggage header above
  * 8 KiB.
