@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult.NotCommitted;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
@@ -22,6 +23,8 @@ import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BatchQueueTest {
 
@@ -121,6 +124,26 @@ class BatchQueueTest {
         initFails(queue, new SaslAuthenticationException("the second client"), System.nanoTime());
 
         assertThat(batch.isDone()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"refused, STOP", "connected, RETRY_CALL", "unavailable, RETRY_CALL"})
+    void aBatchThatExpiresAfterOneRefusalHasTheActionOfTheLastInit(String lastInit, Action action) {
+        BatchQueue queue = new BatchQueue(2, "localhost:1");
+        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ZERO), null);
+        queue.addAgain(batch);
+
+        initFails(queue, new SaslAuthenticationException("wrong password"), System.nanoTime() - 1);
+        switch (lastInit) {
+            case "connected" -> queue.connected("pool");
+            case "unavailable" -> initFails(queue, new TimeoutException(), System.nanoTime());
+            default -> {}
+        }
+
+        assertThat(batch.await(() -> ""))
+                .isInstanceOfSatisfying(
+                        NotCommitted.class,
+                        not -> assertThat(not.error().action()).isEqualTo(action));
     }
 
     @Test
