@@ -43,8 +43,8 @@ public final class Transfers implements AutoCloseable {
             batch.send(new ProducerRecord<>("credits", null, to, amount, id));
         });
         return switch (result) {
-            case Committed() -> 200;
-            case NotCommitted(var error) -> error.action() == Action.RETRY_CALL ? 503 : 500; // After 503, try again.
+            case Committed _ -> 200;
+            case NotCommitted not -> not.error().action() == Action.RETRY_CALL ? 503 : 500; // After 503, try again.
             case InDoubt _ -> 504; // The records may exist, so the client must not repeat the request.
         };
     }

@@ -34,8 +34,8 @@ class OrderController {
         BatchResult result = transactions.run(
                 Duration.ofSeconds(20), batch -> batch.send(new ProducerRecord<>("orders", id, order)));
         HttpStatus status = switch (result) {
-            case Committed() -> HttpStatus.ACCEPTED;
-            case NotCommitted(var error) when error.action() == Action.RETRY_CALL -> HttpStatus.SERVICE_UNAVAILABLE;
+            case Committed _ -> HttpStatus.ACCEPTED;
+            case NotCommitted not when not.error().action() == Action.RETRY_CALL -> HttpStatus.SERVICE_UNAVAILABLE;
             case NotCommitted _ -> HttpStatus.INTERNAL_SERVER_ERROR;
             case InDoubt _ -> HttpStatus.GATEWAY_TIMEOUT;
         };

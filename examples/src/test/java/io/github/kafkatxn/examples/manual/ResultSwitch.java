@@ -13,12 +13,12 @@ import io.github.kafkatxn.result.TxnResult.Success;
 class ResultSwitch {
     static String describe(TxnResult<TransactionStats> result) {
         return switch (result) {
-            case Success(var stats) -> "committed " + stats.records() + " records";
-            case Retriable(var error) -> "no answer yet: " + error.action();
-            case RefreshRetriable(var error) -> "outdated metadata: " + error.action();
-            case Abortable(var error) -> "not committed: " + error.action();
-            case ApplicationRecoverable(var error) -> "needs a recovery: " + error.action();
-            case InvalidConfiguration(var error) -> "needs a change: " + error.message();
+            case Success<TransactionStats> done -> "committed " + done.value().records() + " records";
+            case Retriable<?> failed -> "no answer yet: " + failed.failure().action();
+            case RefreshRetriable<?> failed -> "outdated metadata: " + failed.failure().action();
+            case Abortable<?> failed -> "not committed: " + failed.failure().action();
+            case ApplicationRecoverable<?> failed -> "needs a recovery: " + failed.failure().action();
+            case InvalidConfiguration<?> failed -> "needs a change: " + failed.failure().message();
         };
     }
 }
