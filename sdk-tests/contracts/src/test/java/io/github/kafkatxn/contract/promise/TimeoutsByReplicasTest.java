@@ -16,6 +16,7 @@ import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.Errors;
@@ -169,7 +170,10 @@ class TimeoutsByReplicasTest {
         }
         assertThat(kafka.records(OUT.name())).extracting(TopicRecord::value).isEqualTo(VALUES);
         sent(ApiKey.JOIN_GROUP, JoinGroupRequestData.class).forEach(join -> sessions.add(join.sessionTimeoutMs()));
-        sent(ApiKey.INIT_PRODUCER_ID, InitProducerIdRequestData.class).stream()
+        // A new producer repeats its init until the markers of the old one are written.
+        kafka.requests().on(ApiKey.INIT_PRODUCER_ID).fromClients().answered().list().stream()
+                .filter(init -> ((InitProducerIdResponseData) init.answer().orElseThrow()).errorCode() == 0)
+                .map(init -> (InitProducerIdRequestData) init.request())
                 .filter(init -> init.transactionalId() != null)
                 .forEach(init -> transactions.add(init.transactionTimeoutMs()));
         sent(ApiKey.PRODUCE, ProduceRequestData.class).stream()
