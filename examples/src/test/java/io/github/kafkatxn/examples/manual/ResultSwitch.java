@@ -15,10 +15,13 @@ class ResultSwitch {
         return switch (result) {
             case Success<TransactionStats> done -> "committed " + done.value().records() + " records";
             case Retriable<?> failed -> "no answer yet: " + failed.failure().action();
-            case RefreshRetriable<?> failed -> "outdated metadata: " + failed.failure().action();
+            case RefreshRetriable<?> failed ->
+                "outdated metadata: " + failed.failure().action();
             case Abortable<?> failed -> "not committed: " + failed.failure().action();
-            case ApplicationRecoverable<?> failed -> "needs a recovery: " + failed.failure().action();
-            case InvalidConfiguration<?> failed -> "needs a change: " + failed.failure().message();
+            case ApplicationRecoverable<?> failed ->
+                "needs a recovery: " + failed.failure().action();
+            case InvalidConfiguration<?> failed ->
+                "needs a change: " + failed.failure().message();
         };
     }
 }
