@@ -5,9 +5,11 @@ import io.github.kafkatxn.deadletter.DeadLettersException.Kind;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.failure.RefusedIds;
 import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
+import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
@@ -54,7 +56,7 @@ final class LetterFailures {
     }
 
     static DeadLettersException ofTransaction(TxnError error, long inDoubt) {
-        if (isFenced(error)) {
+        if (isFenced(error) || wasAbortedByCoordinator(error)) {
             return new DeadLettersException(
                     Kind.FENCED,
                     "Another replay or discard for this group has taken over, or a transaction has timed out. Wait for"
@@ -71,6 +73,11 @@ final class LetterFailures {
                 error.cause(),
                 0,
                 inDoubt);
+    }
+
+    /** With transaction version 2, a commit can get this error if another call or a timeout has aborted it. */
+    private static boolean wasAbortedByCoordinator(TxnError error) {
+        return error.operation() == Operation.COMMIT && error.cause() instanceof InvalidTxnStateException;
     }
 
     static boolean isFenced(TxnError error) {

@@ -93,6 +93,20 @@ class DeadLettersFaultsTest extends KafkaFixture {
     }
 
     @Test
+    void aCommitThatTheCoordinatorHasAlreadyAbortedIsFenced() {
+        LetterTopics topics = new LetterTopics(referenceTarget(), probe(), 1);
+        List<String> written = topics.fill(3);
+        Fault commit = referenceTarget().cluster().faults().on(ApiKey.END_TXN).clientId(clientId(topics));
+        commit.onCall(2).answerWith(Errors.INVALID_TXN_STATE);
+
+        DeadLettersException failure = replayInBackground(topics).join();
+
+        assertThat(failure.kind()).isEqualTo(Kind.FENCED);
+        assertThat(topics.builder().build().replay(all()).count()).isEqualTo(3);
+        assertThat(topics.retried()).isEqualTo(written);
+    }
+
+    @Test
     @Tag("exhaustive")
     void aCommitWithoutAnAnswerIsReportedAsInDoubt() {
         LetterTopics topics = new LetterTopics(referenceTarget(), probe(), 1);
