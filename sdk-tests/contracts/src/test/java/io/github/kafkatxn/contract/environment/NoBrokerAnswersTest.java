@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class NoBrokerAnswersTest {
     @Test
-    void initLogsAtMostThreeTimesAsMuchAsKafkaProducer() throws Exception {
+    void initLogsAtMostTwiceAsMuchAsKafkaProducer() throws Exception {
         String servers;
         try (var kafka = ReferenceCluster.start()) {
             servers = kafka.bootstrapServers();
@@ -42,7 +42,7 @@ class NoBrokerAnswersTest {
                 .toList();
 
         int ofKafkaProducer = log.indexOf(Inits.NEXT);
-        assertThat(log.size() - ofKafkaProducer - 1).isPositive().isLessThanOrEqualTo(3 * ofKafkaProducer);
+        assertThat(log.size() - ofKafkaProducer - 1).isPositive().isLessThanOrEqualTo(2 * ofKafkaProducer);
     }
 
     @Test
@@ -89,8 +89,18 @@ class NoBrokerAnswersTest {
         private Inits() {}
 
         public static void main(String[] args) {
-            Map<String, Object> properties =
-                    Map.of("bootstrap.servers", args[0], "transactional.id", "id", "max.block.ms", MILLIS);
+            // Each attempt to connect logs up to three lines. Below its maximum of 1 s, the back-off is random.
+            Map<String, Object> properties = Map.of(
+                    "bootstrap.servers",
+                    args[0],
+                    "transactional.id",
+                    "id",
+                    "max.block.ms",
+                    MILLIS,
+                    "reconnect.backoff.ms",
+                    1_000,
+                    "reconnect.backoff.max.ms",
+                    1_000);
             var plain = new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer());
             try {
                 plain.initTransactions();
