@@ -3,7 +3,6 @@ package io.github.kafkatxn.contract.environment;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.contract.support.SmallJvm;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
@@ -12,14 +11,13 @@ import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.PreflightProblem;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLServerSocketFactory;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
@@ -30,19 +28,36 @@ import org.junit.jupiter.api.Timeout;
 @Tag("exhaustive")
 @Timeout(120)
 class NoBrokerAnswersTest {
+    /** The clients log about 35 lines when they start and close, and 40 for their first, quick attempts to connect. */
+    private static final int FIRST_LINES = 100;
+
+    /** With Kafka's default back-offs, the producer logs up to 20, the admin client 10, and the attempts 10. */
+    private static final int LINES_PER_SECOND = 40;
+
+    /** On a busy machine the clients live longer and log more, so the limit grows with their lifetime. */
     @Test
-    void initLogsAtMostTwiceAsMuchAsKafkaProducer() throws Exception {
-        String servers;
-        try (var kafka = ReferenceCluster.start()) {
-            servers = kafka.bootstrapServers();
+    void initDoesNotFloodTheLog() throws Exception {
+        List<String> output;
+        // This socket refuses connections, and no broker of another test can take its port.
+        try (var port = new Socket()) {
+            port.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            output = run(
+                    "-Dorg.slf4j.simpleLogger.defaultLogLevel=info", Init.class, "localhost:" + port.getLocalPort());
         }
 
-        List<String> log = run("-Dorg.slf4j.simpleLogger.defaultLogLevel=info", Inits.class, servers).stream()
-                .filter(line -> line.matches(".* (INFO|WARN) .*|" + Inits.NEXT))
+        List<String> log = output.stream()
+                .filter(line -> line.matches(".* (INFO|WARN) .*"))
                 .toList();
-
-        int ofKafkaProducer = log.indexOf(Inits.NEXT);
-        assertThat(log.size() - ofKafkaProducer - 1).isPositive().isLessThanOrEqualTo(2 * ofKafkaProducer);
+        int millis = output.stream()
+                .filter(line -> line.matches("[0-9]+"))
+                .mapToInt(Integer::parseInt)
+                .findFirst()
+                .orElseThrow();
+        assertThat(log).hasSizeLessThanOrEqualTo(FIRST_LINES + LINES_PER_SECOND * millis / 1_000);
+        assertThat(log)
+                .filteredOn(line -> line.contains("Rebootstrapping"))
+                .isNotEmpty()
+                .noneMatch(line -> line.contains("AdminClient"));
     }
 
     @Test
@@ -81,38 +96,20 @@ class NoBrokerAnswersTest {
         }
     }
 
-    /** Initialises a KafkaProducer, and then a producer of this library for the same time. */
-    public static final class Inits {
-        static final String NEXT = "next producer";
-        private static final int MILLIS = 3_000;
-
-        private Inits() {}
+    /** Tries to initialise a producer, and prints for how many milliseconds it has lived. */
+    public static final class Init {
+        private Init() {}
 
         public static void main(String[] args) {
-            // Each attempt to connect logs up to three lines. Below its maximum of 1 s, the back-off is random.
-            Map<String, Object> properties = Map.of(
-                    "bootstrap.servers",
-                    args[0],
-                    "transactional.id",
-                    "id",
-                    "max.block.ms",
-                    MILLIS,
-                    "reconnect.backoff.ms",
-                    1_000,
-                    "reconnect.backoff.max.ms",
-                    1_000);
-            var plain = new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer());
-            try {
-                plain.initTransactions();
-            } catch (TimeoutException expected) {
-                plain.close(Duration.ZERO);
+            var settings = ProducerSettings.builder()
+                    .properties(Map.of("bootstrap.servers", args[0], "transactional.id", "id"))
+                    .callTimeout(Duration.ofSeconds(3))
+                    .build();
+            long start = System.nanoTime();
+            try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
+                producer.init();
             }
-            System.err.println(NEXT);
-            var settings = ProducerSettings.builder().properties(properties).callTimeout(Duration.ofMillis(MILLIS));
-            try (var own =
-                    TransactionalProducer.create(settings.build(), StringSerializer::new, StringSerializer::new)) {
-                own.init();
-            }
+            System.out.println(Duration.ofNanos(System.nanoTime() - start).toMillis());
         }
     }
 
