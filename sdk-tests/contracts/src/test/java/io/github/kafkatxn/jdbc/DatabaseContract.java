@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import static io.github.kafkatxn.contract.support.ClusterProbe.committedOffsets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -41,8 +42,8 @@ abstract class DatabaseContract extends StatementsContract {
         shop.execute("INSERT INTO #positions SELECT '" + shop.name + "-first', topic_id, partition_id, topic_name, 1, 0"
                 + " FROM #positions");
         String renamed = shop.name + "-renamed";
-        var offsets = shop.admin.listConsumerGroupOffsets(shop.name).partitionsToOffsetAndMetadata();
-        shop.admin.alterConsumerGroupOffsets(renamed, offsets.get()).all().get();
+        var offsets = committedOffsets(shop.admin, shop.name);
+        shop.admin.alterConsumerGroupOffsets(renamed, offsets).all().get();
         shop.order("c");
 
         shop.start(shop.processor(renamed, JdbcTransform.of(shop.database, shop::pay))

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import static io.github.kafkatxn.contract.support.ClusterProbe.committedOffsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -342,11 +343,8 @@ class RenamedGroupTest {
         }
     }
 
-    private Map<TopicPartition, OffsetAndMetadata> offsetsOf(String group) throws Exception {
-        return shop.admin
-                .listConsumerGroupOffsets(group)
-                .partitionsToOffsetAndMetadata()
-                .get();
+    private Map<TopicPartition, OffsetAndMetadata> offsetsOf(String group) {
+        return committedOffsets(shop.admin, group);
     }
 
     private void copyOffsets(long added) throws Exception {
