@@ -48,15 +48,17 @@ final class TopicChecks {
         List<TopicDescription> written = new ArrayList<>();
         run.admin.topics().describeWithAcls(operations.keySet(), run.deadline()).forEach((topic, answer) -> {
             Set<AclOperation> needed = operations.getOrDefault(topic, Set.of());
-            if (answer.kind() == Kind.VALUE) {
+            // Read it once, because the answer can still arrive after a timeout.
+            KafkaException failure = answer.failure().orElse(null);
+            if (failure == null) {
                 Set<AclOperation> authorized = answer.get().authorizedOperations();
                 needed.forEach(operation -> run.findings.requireAcl(operation, authorized, "the topic " + topic));
                 if (needed.contains(AclOperation.WRITE)) {
                     written.add(answer.get());
                 }
-            } else if (!required.contains(topic) || answer.kind() != Kind.MISSING) {
+            } else if (!required.contains(topic) || Kind.of(failure) != Kind.MISSING) {
                 String missing = "The topic " + topic + " does not exist. Create it, or correct the name";
-                report(run.findings, topic, answer.failure().orElseThrow(), needed, missing);
+                report(run.findings, topic, failure, needed, missing);
             }
         });
         var configs = run.admin
