@@ -181,6 +181,11 @@ final class ShareFixture implements AutoCloseable {
 
     /** Acknowledges records without a transaction. */
     Errors acknowledge(Member member, TopicPartition partition, long first, long last, int type) {
+        return acknowledge(at(cluster.leader(partition)), member, partition, first, last, type);
+    }
+
+    Errors acknowledge(
+            TransactionClient toLeader, Member member, TopicPartition partition, long first, long last, int type) {
         int leader = cluster.leader(partition);
         ShareAcknowledgeRequestData request = new ShareAcknowledgeRequestData()
                 .setGroupId(GROUP)
@@ -196,7 +201,7 @@ final class ShareFixture implements AutoCloseable {
                                 .setLastOffset(last)
                                 .setAcknowledgeTypes(List.of((byte) type)))));
         request.topics().add(topic);
-        ShareAcknowledgeResponseData answer = at(leader).send(2, request, ShareAcknowledgeResponseData.class);
+        ShareAcknowledgeResponseData answer = toLeader.send(2, request, ShareAcknowledgeResponseData.class);
         return Errors.forCode(
                 answer.errorCode() != 0
                         ? answer.errorCode()

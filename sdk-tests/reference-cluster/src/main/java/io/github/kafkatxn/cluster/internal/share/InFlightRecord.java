@@ -12,8 +12,8 @@ final class InFlightRecord {
     private String memberId = "";
     private long lockedUntil;
     private @Nullable StagedAcknowledgement staged;
-    /** Whether a change is being written to the share coordinator. Until it is stored, no other change is allowed. */
-    private boolean changing;
+    /** The state that is being written to the share coordinator. Until it is stored, no other change is allowed. */
+    private @Nullable RecordState next;
 
     InFlightRecord(long batchId, RecordState state, int deliveryCount, @Nullable StagedAcknowledgement staged) {
         this.batchId = batchId;
@@ -49,19 +49,28 @@ final class InFlightRecord {
     }
 
     boolean isChanging() {
-        return changing;
+        return next != null;
     }
 
-    void setChanging(boolean now) {
-        changing = now;
+    void beginChange(RecordState to) {
+        next = to;
+    }
+
+    void endChange() {
+        next = null;
+    }
+
+    /** As in Apache Kafka, a change counts before it is stored. */
+    boolean isComplete() {
+        return (next == null ? state : next).isFinal();
     }
 
     boolean isAvailable() {
-        return state == RecordState.AVAILABLE && !changing;
+        return state == RecordState.AVAILABLE && !isChanging();
     }
 
     boolean isLocked() {
-        return state == RecordState.ACQUIRED && !changing;
+        return state == RecordState.ACQUIRED && !isChanging();
     }
 
     boolean isAcquiredBy(String member) {
@@ -92,8 +101,8 @@ final class InFlightRecord {
     }
 
     /** Changes the state to one in which no member has the record. */
-    void moveTo(RecordState next) {
-        state = next;
+    void moveTo(RecordState to) {
+        state = to;
         staged = null;
         memberId = "";
     }

@@ -128,14 +128,8 @@ final class InFlightWindow {
      * offset moves after the coordinator has stored the changes, and the next write contains it.
      */
     StateChange toStateChange(int stateEpoch, int leaderEpoch, Map<Long, StateBatch> changes) {
-        int complete = 0;
-        for (Map.Entry<Long, InFlightRecord> entry : offsets.entrySet()) {
-            StateBatch change = changes.get(entry.getKey());
-            boolean isFinal = change == null
-                    ? entry.getValue().state().isFinal()
-                    : change.state().isFinal();
-            complete += isFinal ? 1 : 0;
-        }
+        int complete = (int)
+                offsets.values().stream().filter(InFlightRecord::isComplete).count();
         return new StateChange(stateEpoch, leaderEpoch, start, complete, merge(changes));
     }
 

@@ -164,7 +164,7 @@ public final class SharePartition {
     public PreparedAcknowledgements prepare(String memberId, TxnProducer producer, List<Acknowledgement> batches) {
         AcknowledgementCheck.Result checked = AcknowledgementCheck.checkInTransaction(
                 window, memberId, producer, batches, settings.deliveryLimit(), loop.millis());
-        checked.changes().keySet().forEach(offset -> entry(offset).setChanging(true));
+        checked.changes().keySet().forEach(offset -> entry(offset).beginChange(RecordState.TX_PENDING));
         return new PreparedAcknowledgements(this, producer, checked.changes(), checked.error());
     }
 
@@ -185,7 +185,7 @@ public final class SharePartition {
 
     void discard(PreparedAcknowledgements prepared) {
         if (!fenced) {
-            prepared.changes().keySet().forEach(offset -> entry(offset).setChanging(false));
+            prepared.changes().keySet().forEach(offset -> entry(offset).endChange());
             releaseExpired();
         }
     }
@@ -280,10 +280,10 @@ public final class SharePartition {
             done.accept(Errors.NONE);
             return;
         }
-        changes.keySet().forEach(offset -> entry(offset).setChanging(true));
+        changes.forEach((offset, change) -> entry(offset).beginChange(change.state()));
         persister.write(key, window.toStateChange(stateEpoch, led.leaderEpoch(), changes), producer, error -> {
             if (!fenced) {
-                changes.keySet().forEach(offset -> entry(offset).setChanging(false));
+                changes.keySet().forEach(offset -> entry(offset).endChange());
                 afterWrite.accept(error);
                 if (isFencing(error)) {
                     onFenced.accept(this);
