@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -131,7 +132,10 @@ class RewindTest {
         assertThat(consumer.position(INPUT)).isEqualTo(3);
     }
 
-    /** For a deleted topic, the consumer gets that answer until it polls again. */
+    /**
+     * For a deleted topic, the consumer gets that answer until it polls again. It returns the answer just before its
+     * timeout, or throws if its last request is still open then. So the rewind can need a further attempt.
+     */
     @Test
     @Tag("exhaustive")
     void withoutADoubtALateAnswerWithoutAnOffsetEndsTheWait() {
@@ -139,8 +143,9 @@ class RewindTest {
         var records = poll();
         TxnError abort = failToCopy(records);
         coordinatorDoesNotKnowTheTopic();
+        AtomicInteger attempts = new AtomicInteger();
 
-        Consumers.rewind(consumer, records, abort, () -> false);
+        Consumers.rewind(consumer, records, abort, () -> attempts.incrementAndGet() < 6);
 
         assertThat(consumer.position(INPUT)).isEqualTo(2);
     }

@@ -256,7 +256,7 @@ final class RandomPayer {
             throw new OwnException();
         }
         if (sometimes(20)) {
-            transaction.abort().orElseThrow();
+            TxnResult.repeat(transaction::abort, () -> running).orElseThrow();
             return true;
         }
         if (sometimes(20)) {
