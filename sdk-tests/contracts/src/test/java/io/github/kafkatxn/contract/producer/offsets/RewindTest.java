@@ -134,7 +134,7 @@ class RewindTest {
 
     /**
      * For a deleted topic, the consumer gets that answer until it polls again. It returns the answer just before its
-     * timeout, or throws if its last request is still open then. So the rewind can need a further attempt.
+     * timeout, and on a busy machine it sometimes throws instead. So the rewind can need a further attempt.
      */
     @Test
     @Tag("exhaustive")
@@ -145,7 +145,7 @@ class RewindTest {
         coordinatorDoesNotKnowTheTopic();
         AtomicInteger attempts = new AtomicInteger();
 
-        Consumers.rewind(consumer, records, abort, () -> attempts.incrementAndGet() < 6);
+        Consumers.rewind(consumer, records, abort, () -> attempts.incrementAndGet() < 4);
 
         assertThat(consumer.position(INPUT)).isEqualTo(2);
     }
