@@ -189,6 +189,8 @@ class PollRenewalTest extends PollFixture {
     void aQuestionWithoutAnAnswerFailsNoRecord() {
         payer.withTwoInputs().start("assign").orderAndPay("a");
         payer.consumer.position(MORE_ORDERS);
+        // An empty response that arrives beside records gives its partition a next offset, so it would not be quiet.
+        payer.consumer.pause(Set.of(MORE_ORDERS));
         FaultRule refused = kafka.faults().on(ApiKey.OFFSET_FETCH).everyTime().answerWith(Errors.UNKNOWN_SERVER_ERROR);
 
         payer.assertPays("a");
