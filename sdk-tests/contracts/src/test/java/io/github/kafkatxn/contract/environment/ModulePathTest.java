@@ -42,6 +42,7 @@ class ModulePathTest {
                     AtomicBoolean outage = new AtomicBoolean(true);
                     System.out.println(ExactlyOnceProcessor.builder(args[0], "modular")
                             .deadLetterTopic("dead")
+                            .replayTopic("replays") // Kafka's consumer then creates an assignor of the SDK.
                             .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {
                                 throw outage.getAndSet(false) ? new java.net.ConnectException() : new Exception();
                             })
@@ -54,7 +55,7 @@ class ModulePathTest {
     @Test
     void aModularApplicationHandlesAnOutageAndAFailingRecord(ReferenceCluster cluster, @TempDir Path folder)
             throws Exception {
-        cluster.createTopics("in", "dead");
+        cluster.createTopics("in", "dead", "replays");
         cluster.produce("in", "key", "value");
         String libraries = Stream.of(
                         sdkJar(folder),

@@ -14,6 +14,7 @@ import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
@@ -27,7 +28,26 @@ class ServerAssignorTest extends ProcessorFixture {
     @Test
     void eachInstanceHasItsShareOfTheInput() {
         Topics topics = topics(6);
-        ProcessorBuilder<ExactlyOnceProcessor> builder = withRetries(topics).replayTopic(topic("replays", 6));
+
+        assertEvenInputs(topics, withRetries(topics));
+    }
+
+    /** With a pattern, the processor leaves the choice to the brokers, and its Javadoc gives this advice. */
+    @Test
+    void soItHasWithAPatternAndTheRangeAssignor() {
+        Topics topics = topics(6);
+
+        assertEvenInputs(
+                topics,
+                withDefaults(topics)
+                        .consumerProperty("group.protocol", "consumer")
+                        .consumerProperty("group.remote.assignor", "range")
+                        .retryTopic(topic("retry", 6), Duration.ofMinutes(1))
+                        .on(Topic.matching(Pattern.quote(topics.in()), Serdes::String, Serdes::String), topics.copy()));
+    }
+
+    private void assertEvenInputs(Topics topics, ProcessorBuilder<ExactlyOnceProcessor> builder) {
+        builder.replayTopic(topic("replays", 6));
         List<ExactlyOnceProcessor> instances = new ArrayList<>();
 
         for (int count = 1; count <= 3; count++) {

@@ -29,8 +29,8 @@ final class ServerAssignor {
         String protocol = String.valueOf(given.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG));
         boolean isOpen = protocol.trim().equalsIgnoreCase("consumer")
                 && !given.containsKey(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG);
-        boolean readsRetries = !inputs.named().containsAll(inputs.subscription());
-        // A pattern can match any number of small topics later.
+        boolean readsRetries = !inputs.ownTopics().isEmpty();
+        // A pattern can match any number of small topics later, and a running member cannot change its assignor.
         return isOpen && readsRetries && !inputs.hasPatterns() && areLarge(inputs.named(), lane, cluster)
                 ? Optional.of("range")
                 : Optional.empty();

@@ -99,6 +99,11 @@ public final class InputTopics {
         return subscription;
     }
 
+    /** {@return the retry topics and the replay topic} */
+    public Set<String> ownTopics() {
+        return subscription.stream().filter(topic -> !named.containsKey(topic)).collect(Collectors.toUnmodifiableSet());
+    }
+
     /**
      * {@return one pattern for all topics that the lanes read; empty if they read topics only by name} The consumer
      * must evaluate it, with both group protocols. The brokers use RE2/J, which has no lookahead for the exclusions.
