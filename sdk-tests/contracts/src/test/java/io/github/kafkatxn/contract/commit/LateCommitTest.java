@@ -11,6 +11,7 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.ClusterProbe;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -69,7 +70,7 @@ class LateCommitTest {
     /** The two producers of a lane take turns. So the new producer is needed during the stop, or before it. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
-    @WithKafka(transactionVersion = 1)
+    @WithKafka(transactionVersion = 1, nodes = 3, properties = WithThreeNodes.REPLICAS)
     void aProcessorReplacesItsProducerWithoutAFailure(int transactionsBeforeStop, ReferenceCluster cluster) {
         cluster.createTopics("in:1", "out:1");
         ClusterProbe.commitStart(cluster, "late-commit", "in", 1);
@@ -129,7 +130,7 @@ class LateCommitTest {
 
     /** An output with a partition needs the metadata of a producer. */
     @Test
-    @WithKafka(transactionVersion = 1)
+    @WithKafka(transactionVersion = 1, nodes = 3, properties = WithThreeNodes.REPLICAS)
     void aTransformWaitsWhileItsLaneReplacesAProducer(ReferenceCluster cluster) {
         cluster.createTopics("in:1", "other:1", "out:1");
         CompletableFuture<Thread> worker = new CompletableFuture<>();
@@ -165,7 +166,7 @@ class LateCommitTest {
 
     /** A transform that waits may hold a lock of the application, or of a database. */
     @Test
-    @WithKafka(transactionVersion = 1)
+    @WithKafka(transactionVersion = 1, nodes = 3, properties = WithThreeNodes.REPLICAS)
     void aTransformDoesNotWaitForTheListenerOfAReplacement(ReferenceCluster cluster) {
         cluster.createTopics("in:1", "other:1", "out:1");
         CompletableFuture<Boolean> started = new CompletableFuture<>();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
@@ -41,8 +42,11 @@ public abstract class ProcessorFencingContract extends ProcessorFixture {
         }
 
         assertExactlyOnce(topics);
-        eventually("a new producer").until(() -> !events.recreated().isEmpty());
-        assertThat(events.recreated()).containsOnly(transactionalId(topics, producer));
+        List<String> expected = usedIds(topics).stream()
+                .filter(transactionalId(topics, producer)::equals)
+                .toList();
+        eventually("a new producer").until(() -> events.recreated().size() >= expected.size());
+        assertThat(events.recreated()).hasSameElementsAs(expected);
         assertThat(processor.stopReason()).isEmpty();
         assertThat(probe().committedValues(topics.deadLetters())).isEmpty();
     }
@@ -65,9 +69,9 @@ public abstract class ProcessorFencingContract extends ProcessorFixture {
         }
 
         assertExactlyOnce(topics);
-        eventually("two new producers").until(() -> events.recreated().size() >= 2);
-        assertThat(events.recreated())
-                .containsExactlyInAnyOrder(transactionalId(topics, 0), transactionalId(topics, 1));
+        eventually("the new producers")
+                .until(() -> events.recreated().size() >= usedIds(topics).size());
+        assertThat(events.recreated()).containsExactlyInAnyOrderElementsOf(usedIds(topics));
     }
 
     @ParameterizedTest
@@ -92,6 +96,13 @@ public abstract class ProcessorFencingContract extends ProcessorFixture {
         }
         closeProcessors();
         return events.transactionalIds();
+    }
+
+    /** With one replica, the second producer has no turn, so it never learns that it is fenced. */
+    private List<String> usedIds(Topics topics) {
+        return target().replicas() == 1
+                ? List.of(transactionalId(topics, 0))
+                : List.of(transactionalId(topics, 0), transactionalId(topics, 1));
     }
 
     private static String transactionalId(Topics topics, int producer) {
