@@ -10,10 +10,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.jar.JarFile;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,13 +35,19 @@ class PackagedToolIT {
     private Path folder;
 
     @Test
-    void theJarRunsAloneAndPrintsNoLog() throws Exception {
-        cluster.write(Stream.of(Letters.letter("a", "E")));
+    void theJarRunsAloneReadsEachCompressionAndPrintsNoLog() throws Exception {
+        for (String codec : List.of("gzip", "snappy", "lz4", "zstd")) {
+            Map<String, Object> properties =
+                    Map.of("bootstrap.servers", cluster.kafka.bootstrapServers(), "compression.type", codec);
+            try (var producer = new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer())) {
+                producer.send(Letters.letter(codec, "E")).get();
+            }
+        }
 
         assertThat(Jar.start(folder, "letters count --json" + cluster.flags)
                         .finish()
                         .ok())
-                .startsWith("{\"total\":1,");
+                .startsWith("{\"total\":4,");
         assertThat(Jar.start(folder, "--version").finish().ok()).matches("kafka-txn \\d.*\\R");
     }
 
