@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -16,6 +15,7 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.env.PropertySourceInfo;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.StandardEnvironment;
@@ -27,15 +27,19 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  * {@code KAFKA_TXN_OUTBOX_PRODUCER_PROPERTIES_BOOTSTRAP_SERVERS}, the records would go to another cluster.
  *
  * <p>Such a variable passes if it overrides a key of a file, if a placeholder reads it, or if it names an outbox or a
- * processor that only another application has. No message has a value, because a value can be a password.
+ * processor that only another application has. If the application has an environment prefix, a variable without that
+ * prefix belongs to another application too. No message has a value, because a value can be a password.
  */
 final class IgnoredVariables {
     private static final Pattern KAFKA_PROPERTY = Pattern.compile(
-            "KAFKA_?TXN_(?<part>.+?)_(?<client>CLIENT|CONSUMER|PRODUCER)_?PROPERTIES_(?<key>.+)",
+            "(?:(?<prefix>.+?)_)??KAFKA_?TXN_(?<part>.+?)_(?<client>CLIENT|CONSUMER|PRODUCER)_?PROPERTIES_(?<key>.+)",
             Pattern.CASE_INSENSITIVE);
     private static final String TRIAL_VALUE = IgnoredVariables.class.getName();
 
     private final List<ConfigurationPropertySource> sources = new ArrayList<>();
+
+    /** @param prefix the environment prefix that Spring expects in the name, or an empty string */
+    private record Variable(String name, String prefix) {}
 
     private IgnoredVariables(ApplicationContext context) {
         ConfigurationPropertySources.get(context.getEnvironment()).forEach(sources::add);
@@ -55,39 +59,48 @@ final class IgnoredVariables {
 
     /** The operator adds the other spellings under which the starter binds this part. */
     private void refuse(String part, UnaryOperator<List<ConfigurationPropertySource>> spellings) {
-        for (String variable : variables()) {
-            Matcher name = KAFKA_PROPERTY.matcher(variable);
-            if (!name.matches() || !letters(name.group("part")).equals(letters(part))) {
+        for (Variable variable : variables()) {
+            Matcher name = KAFKA_PROPERTY.matcher(variable.name);
+            if (!name.matches()
+                    || !letters(Objects.toString(name.group("prefix"), "")).equals(letters(variable.prefix))
+                    || !letters(name.group("part")).equals(letters(part))) {
                 continue;
             }
             String client = part.startsWith("processors.") ? letters(name.group("client")) : "producer";
             String map = "kafka-txn." + part + "." + client + "-properties";
-            if (!hasTrialValue(map, spellings.apply(withTrialValue(variable))) && !isInPlaceholder(variable)) {
-                String working = map.replace("-", "").replace('.', '_') + "_" + name.group("key");
-                throw new IllegalArgumentException("The variable " + variable + " has no effect, because Spring does"
-                        + " not bind that spelling. To apply it, name it " + working.toUpperCase(Locale.ROOT)
-                        + ". To keep a running service as it is, remove it. If your own code reads it, give it"
-                        + " another prefix");
+            if (!hasTrialValue(map, spellings.apply(withTrialValue(variable))) && !isInPlaceholder(variable.name)) {
+                String prefixed = variable.prefix.isEmpty() ? map : variable.prefix + "." + map;
+                String working = prefixed.replace("-", "").replace('.', '_') + "_" + name.group("key");
+                throw new IllegalArgumentException(
+                        "The variable " + variable.name + " has no effect, because Spring does"
+                                + " not bind that spelling. To apply it, name it " + working.toUpperCase(Locale.ROOT)
+                                + ". To keep a running service as it is, remove it. If your own code reads it, give it"
+                                + " another prefix");
             }
         }
     }
 
-    private Set<String> variables() {
-        Set<String> names = new TreeSet<>();
+    private List<Variable> variables() {
+        List<Variable> all = new ArrayList<>();
         for (ConfigurationPropertySource source : sources) {
             if (source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource variables) {
-                names.addAll(variables.getSource().keySet());
+                String prefix = variables instanceof PropertySourceInfo info ? info.getPrefix() : null;
+                for (String name : new TreeSet<>(variables.getSource().keySet())) {
+                    all.add(new Variable(name, Objects.toString(prefix, "")));
+                }
             }
         }
-        return names;
+        return all;
     }
 
     /** Whether Spring binds a variable also depends on the spelling of the files, so only a trial can show it. */
-    private List<ConfigurationPropertySource> withTrialValue(String variable) {
+    private List<ConfigurationPropertySource> withTrialValue(Variable variable) {
         var trial = new SystemEnvironmentPropertySource(
-                StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, Map.of(variable, TRIAL_VALUE));
+                StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, Map.of(variable.name, TRIAL_VALUE));
         return Stream.concat(
-                        Stream.of(Objects.requireNonNull(ConfigurationPropertySource.from(trial))), sources.stream())
+                        Stream.of(Objects.requireNonNull(ConfigurationPropertySource.from(trial))
+                                .withPrefix(variable.prefix)),
+                        sources.stream())
                 .toList();
     }
 

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.support.SystemEnvironmentPropertySourceEnvironmentPostProcessor;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
@@ -65,6 +67,46 @@ class IgnoredVariablesTest {
             """)
     void aVariablePassesIfItOverridesAFileFillsAPlaceholderOrIsForAnotherApplication(String variable, String property) {
         with(variable, property).run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            shop    | SHOP_KAFKA_TXN_POOL_PRODUCER_PROPERTIES_CLIENT_ID    | SHOP_KAFKATXN_POOL_PRODUCERPROPERTIES_CLIENT_ID
+            my-shop | MY_SHOP_KAFKA_TXN_POOL_PRODUCER_PROPERTIES_CLIENT_ID | MYSHOP_KAFKATXN_POOL_PRODUCERPROPERTIES_CLIENT_ID
+            my.shop | MY_SHOP_KAFKA_TXN_POOL_PRODUCER_PROPERTIES_CLIENT_ID | MY_SHOP_KAFKATXN_POOL_PRODUCERPROPERTIES_CLIENT_ID
+            """)
+    void behindAnEnvironmentPrefixTheRefusalNamesASpellingThatWorks(String prefix, String variable, String working) {
+        behind(prefix, variable, "other=1")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .rootCause()
+                        .hasMessageContainingAll(variable + " has no effect", "name it " + working + "."));
+
+        behind(prefix, working, "other=1")
+                .run(context -> assertThat(
+                                context.getBean(KafkaTxnProperties.class).pool().producerProperties())
+                        .containsEntry("client.id", VALUE));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            shop | SHOP_KAFKA_TXN_PROCESSORS_CARD_PAYMENTS_CLIENT_PROPERTIES_CLIENT_ID | kafka-txn.processors.cardPayments.client-properties.client.id=file
+            shop | SHOP_KAFKA_TXN_POOL_PRODUCER_PROPERTIES_ID                          | spring.kafka.client-id=${SHOP_KAFKA_TXN_POOL_PRODUCER_PROPERTIES_ID}
+            shop | BANK_KAFKA_TXN_POOL_PRODUCER_PROPERTIES_CLIENT_ID                   | other=1
+            shop | KAFKA_TXN_POOL_PRODUCER_PROPERTIES_CLIENT_ID                        | other=1
+            ''   | SHOP_KAFKA_TXN_POOL_PRODUCER_PROPERTIES_CLIENT_ID                   | other=1
+            """)
+    void aVariablePassesIfItWorksBehindThePrefixOrHasAnotherOne(String prefix, String variable, String property) {
+        behind(prefix, variable, property).run(context -> assertThat(context).hasNotFailed());
+    }
+
+    /** Applies the prefix as {@code SpringApplication.run} does. */
+    private ApplicationContextRunner behind(String prefix, String variable, String property) {
+        var spring = new SpringApplication();
+        spring.setEnvironmentPrefix(prefix);
+        return with(variable, property)
+                .withInitializer(context -> new SystemEnvironmentPropertySourceEnvironmentPostProcessor()
+                        .postProcessEnvironment(context.getEnvironment(), spring));
     }
 
     private ApplicationContextRunner with(String variable, String property) {
