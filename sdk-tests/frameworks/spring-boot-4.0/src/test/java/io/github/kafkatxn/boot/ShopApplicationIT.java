@@ -25,6 +25,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpoint;
 import org.springframework.boot.health.contributor.Status;
+import org.springframework.kafka.core.ConsumerFactory;
 
 /** Runs the application of the guide with an older Spring Boot and its kafka-clients. Needs the packaged cluster. */
 @Tag("exhaustive")
@@ -73,6 +74,8 @@ class ShopApplicationIT {
                             .getStatus())
                     .isEqualTo(Status.UP);
             assertThat(application.containsBean("kafkaTxnEndpoint")).isTrue();
+            ConsumerFactory<?, ?> ofListeners = application.getBean(ConsumerFactory.class);
+            assertThat(ofListeners.getConfigurationProperties()).containsEntry("isolation.level", "read_committed");
         }
     }
 
