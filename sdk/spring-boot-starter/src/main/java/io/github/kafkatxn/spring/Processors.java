@@ -38,9 +38,8 @@ import org.springframework.core.env.Environment;
  *
  * <p>An application without a web server ends when its last processor stops, unless another thread keeps the JVM alive.
  * A {@code @KafkaListener}, a {@code @Scheduled} method and {@code spring.main.keep-alive=true} do that. The exit code
- * is 0, even after a failure. To end the application with another code, add a {@code ProcessorListener} with
- * {@code listener(...)} in the definition. If {@code reason.isRequested()} is false in {@code onStopping}, start a new
- * thread that calls {@code System.exit}. Do not call it directly, because the shutdown waits for the listener.
+ * is 0, even after a failure. The guide "Spring Boot" shows a {@link ProcessorCustomizer} that ends the application
+ * with another code.
  */
 public final class Processors implements SmartLifecycle {
     private final Map<String, ManagedProcessor> all = new TreeMap<>();
