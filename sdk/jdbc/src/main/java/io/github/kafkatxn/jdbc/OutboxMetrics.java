@@ -34,7 +34,8 @@ public final class OutboxMetrics {
     public static void register(Outbox outbox, MeterRegistry registry, Tags tags) {
         OutboxBacklog backlog = Objects.requireNonNull(outbox, "outbox").backlog;
         Gauge.builder("kafka.txn.outbox.failing", () -> outbox.failure().isPresent() ? 1 : 0)
-                .description("1 while the relay of this instance cannot send records")
+                .description(
+                        "1 while the relay of this instance cannot send records, or after a send without a transaction")
                 .tags(tags)
                 .register(registry);
         Gauge.builder("kafka.txn.outbox.backlog.rows", () -> backlog.sample().rows())
