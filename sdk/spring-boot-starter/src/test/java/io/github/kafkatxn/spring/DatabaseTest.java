@@ -11,6 +11,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.JdbcTransform;
+import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -84,11 +85,14 @@ class DatabaseTest {
                     assertThat(kafka.records("orders")).hasSize(50);
                     var meters = new SimpleMeterRegistry();
                     context.getBean(MeterBinder.class).bindTo(meters);
+                    // A failure of the relay would hide that of the first refused send.
                     eventually()
-                            .until(() -> meters.get("kafka.txn.outbox.failing")
-                                            .gauge()
-                                            .value()
-                                    == 0);
+                            .untilAsserted(() -> assertThat(context.getBean(Outbox.class)
+                                            .failure()
+                                            .orElseThrow())
+                                    .hasMessageContaining("topic orders is missing"));
+                    assertThat(meters.get("kafka.txn.outbox.failing").gauge().value())
+                            .isOne();
                     assertThat(jdbc.queryForObject("SELECT cents FROM account", Long.class))
                             .isEqualTo(49 * -101);
                 });

@@ -289,6 +289,7 @@ class OutboxTest {
                             .contains(failing.getId().getName().replace('.', '_'));
                     shop.create(late);
                     eventually().until(() -> health(context, "kafkaTxnOutbox").getStatus(), Status.UP::equals);
+                    eventually().until(() -> failing.value() == 0);
                 });
     }
 
