@@ -257,6 +257,7 @@ class ImportFolderTest {
     void aFileThatGrowsAfterItsImportIsNamedUntilTheRestIsDelivered() throws IOException {
         try (var copy = Files.newOutputStream(inbox.resolve("a.txt"))) {
             copy.write("pay 1\r\n".getBytes(UTF_8));
+            age(inbox.resolve("a.txt"));
             run();
             copy.write("pay 2\r\n".getBytes(UTF_8));
         }
@@ -270,6 +271,137 @@ class ImportFolderTest {
 
         assertThat(values()).containsExactly("pay 1", "pay 2");
         assertThat(inbox.resolve(".sizes").toFile().list()).containsExactly("rest.txt");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {".a.txt.tmp", "a.txt.filepart", "a.txt.PART"})
+    void anUploadKeepsItsTemporaryNameUntilItsSenderRenamesIt(String temporary) throws IOException {
+        deliver("b.tmp.txt", "b\n");
+        Path upload = Files.writeString(inbox.resolve(temporary), "pay 1\n");
+        age(upload);
+        run();
+        assertThat(values()).containsExactly("b");
+
+        Files.move(Files.writeString(upload, "pay 2\n", APPEND), inbox.resolve("a.txt"));
+        run();
+
+        assertThat(values()).containsExactly("b", "pay 1", "pay 2");
+    }
+
+    @Test
+    @Tag("exhaustive")
+    void theOutputNamesEachUploadThatIsLeftAloneAlsoAClaimedOne() throws Exception {
+        run();
+        Files.write(inbox.resolve("a.txt.filepart"), lines(1));
+        Files.write(inbox.resolve("claimed/b.txt.filepart"), lines(1));
+        Files.writeString(inbox.resolve(".sizes/b.txt.filepart"), "");
+
+        assertThat(runs.finish(inbox.toString(), 0))
+                .contains("a.txt.filepart has the temporary name", "b.txt.filepart has the temporary name");
+        assertThat(values()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a.part", "claimed/a.part"})
+    void aStoredCheckpointContinuesInAFileWithATemporaryName(String place) throws Exception {
+        run();
+        Files.write(inbox.resolve(place), lines(3));
+        ImportRuns.setCheckpoint(kafka, "folder-checkpoints", "import-folder", "2 3982058335 a.part");
+
+        run();
+
+        assertThat(keys()).containsExactly("3 a.part");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aCopyOfAnotherProcessWaitsHoweverLongItPausesWithinALine() throws Exception {
+        deliver("b.txt", "b\n");
+        Process copy = new ProcessBuilder("sh", "-c", "exec 3>a.txt; printf 'pay 25' >&3; echo; cat >&3")
+                .directory(inbox.toFile())
+                .start();
+        try (var rest = copy.outputWriter()) {
+            assertThat(copy.inputReader().readLine()).isEmpty();
+            age(inbox.resolve("a.txt"));
+            run();
+            rest.write("00\n");
+        } finally {
+            copy.waitFor();
+        }
+
+        run();
+
+        assertThat(values()).containsExactly("b", "pay 2500");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aFileWithoutALastLineEndWaitsForItsWriterButNotForAReader() throws IOException {
+        Path target = inbox.resolveSibling("target.txt");
+        Files.createSymbolicLink(inbox.resolve("a.txt"), target);
+        try (var writer = Files.newOutputStream(target)) {
+            writer.write("pay 1\npay 2".getBytes(UTF_8));
+            age(target);
+            run();
+            assertThat(values()).isEmpty();
+        }
+
+        try (var _ = Files.newInputStream(target)) {
+            run();
+        }
+
+        assertThat(values()).containsExactly("pay 1", "pay 2");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void anOpenFileWithWholeLinesWaitsOnlyUntilItIsQuiet() throws IOException {
+        deliver("b.txt", "b\n");
+        try (var writer = Files.newOutputStream(inbox.resolve("a.txt"))) {
+            writer.write("pay 1\n".getBytes(UTF_8));
+            run();
+            writer.write("pay 2\n".getBytes(UTF_8));
+            age(inbox.resolve("claimed/a.txt"));
+            run();
+        }
+
+        assertThat(values()).containsExactly("b", "pay 1", "pay 2");
+        assertThat(inbox.resolve("claimed")).isEmptyDirectory();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "pay 25"})
+    @EnabledOnOs(OS.LINUX)
+    void aBegunFileIsNotDoneWhileItsCopyContinues(String cutLine) throws Exception {
+        Path file = Files.write(inbox.resolve("a.txt"), lines(2));
+        ImportRuns.setCheckpoint(kafka, "folder-checkpoints", "import-folder", "2 3982058335 a.txt");
+        try (var copy = Files.newOutputStream(file, APPEND)) {
+            copy.write(cutLine.getBytes(UTF_8));
+            if (!cutLine.isEmpty()) {
+                age(file);
+            }
+            run();
+            copy.write("pay 2500\n".substring(cutLine.length()).getBytes(UTF_8));
+        }
+
+        run();
+
+        assertThat(values()).containsExactly("pay 2500");
+    }
+
+    @Test
+    void anOpenQuotationMarkWaitsUntilTheFileIsQuietAndIsThenRefused() throws IOException {
+        Path claimed = inbox.resolve("claimed/a.csv");
+        deliver("a.csv", "1,a\n2,\"b\n");
+        run();
+        age(claimed);
+        assertThatThrownBy(this::run).hasMessageContaining("The row of line 2 a.csv has a quotation mark");
+
+        Files.writeString(claimed, "c\"\n", APPEND);
+        run();
+
+        assertThat(values()).containsExactly("1,a", "2,\"b\nc\"");
+        assertThat(keys()).containsExactly("1 a.csv", "3 a.csv");
     }
 
     @Test
