@@ -355,33 +355,31 @@ class ImportFolderTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void anOpenFileWithWholeLinesWaitsOnlyUntilItIsQuiet() throws IOException {
+    void anOpenFileGivesItsWholeLinesAndIsDoneOnceItIsQuiet() throws IOException {
         deliver("b.txt", "b\n");
         try (var writer = Files.newOutputStream(inbox.resolve("a.txt"))) {
             writer.write("pay 1\n".getBytes(UTF_8));
             run();
+            assertThat(values()).containsExactly("pay 1");
             writer.write("pay 2\n".getBytes(UTF_8));
             age(inbox.resolve("claimed/a.txt"));
             run();
         }
 
-        assertThat(values()).containsExactly("b", "pay 1", "pay 2");
+        assertThat(values()).containsExactly("pay 1", "pay 2", "b");
         assertThat(inbox.resolve("claimed")).isEmptyDirectory();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"", "pay 25"})
+    @Test
     @EnabledOnOs(OS.LINUX)
-    void aBegunFileIsNotDoneWhileItsCopyContinues(String cutLine) throws Exception {
+    void aBegunFileWaitsForTheRestOfItsLineToo() throws Exception {
         Path file = Files.write(inbox.resolve("a.txt"), lines(2));
         ImportRuns.setCheckpoint(kafka, "folder-checkpoints", "import-folder", "2 3982058335 a.txt");
         try (var copy = Files.newOutputStream(file, APPEND)) {
-            copy.write(cutLine.getBytes(UTF_8));
-            if (!cutLine.isEmpty()) {
-                age(file);
-            }
+            copy.write("pay 25".getBytes(UTF_8));
+            age(file);
             run();
-            copy.write("pay 2500\n".substring(cutLine.length()).getBytes(UTF_8));
+            copy.write("00\n".getBytes(UTF_8));
         }
 
         run();

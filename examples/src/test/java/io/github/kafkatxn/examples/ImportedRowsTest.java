@@ -58,8 +58,8 @@ class ImportedRowsTest {
     void aFileFromWindowsGivesTheRowsOfTheCleanFile() throws IOException {
         file = file.resolveSibling("ROWS.CSV");
 
-        run("\uFEFF'a\r\nb',1\r\n\r\n\uFEFF'c\r\nd',2\r\n\r\n");
-        run("'a\nb',1\n\n\uFEFF'c\nd',2\n\n'e\nf',3", "--complete");
+        run("\uFEFF'a\r\nb',1\r\n\r\n\uFEFF'c\r\nd',2\r\n \r\n");
+        run("'a\nb',1\n\n\uFEFF'c\nd',2\n \n'e\nf',3", "--complete");
 
         assertThat(imported()).containsExactly("'a\nb',1", "'c\nd',2", "'e\nf',3");
     }
