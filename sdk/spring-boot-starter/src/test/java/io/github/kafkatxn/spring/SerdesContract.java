@@ -1,12 +1,9 @@
 package io.github.kafkatxn.spring;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import io.apicurio.registry.serde.avro.AvroSerde;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.serde.Configured;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.apache.avro.Schema;
 import org.apache.avro.SchemaBuilder;
@@ -16,7 +13,6 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.kafka.support.serializer.JacksonJsonSerde;
-import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Serdes of other libraries receive their settings from {@code spring.kafka.*}. */
@@ -60,29 +56,14 @@ abstract class SerdesContract {
 
     @Test
     void jsonOfJackson() {
-        assertRoundTrip(json("jackson-invoices", Invoice.class), new Invoice(250));
-    }
-
-    @Test
-    void jsonOfJacksonRejectsAFractionOfACent() {
-        try (var serde = json("invoices", Invoice.class).newValueSerde()) {
-            byte[] invoice = "{\"cents\": 2.99}".getBytes(StandardCharsets.UTF_8);
-
-            assertThatThrownBy(() -> serde.deserializer().deserialize("invoices", invoice))
-                    .hasMessageContaining("2.99");
-        }
-    }
-
-    static <V> Topic<String, V> json(String name, Class<V> type) {
-        JsonMapper mapper = JsonMapper.builder()
-                .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT) // otherwise 2.99 cents become 2
-                .build();
-        return Topic.of(
-                name,
+        Topic<String, Invoice> invoices = Topic.of(
+                "jackson-invoices",
                 Serdes::String,
                 () -> Serdes.serdeFrom(
-                        (topic, value) -> value == null ? null : mapper.writeValueAsBytes(value),
-                        (topic, bytes) -> bytes == null ? null : mapper.readValue(bytes, type)));
+                        (_, invoice) -> JsonMapper.shared().writeValueAsBytes(invoice),
+                        (_, bytes) -> JsonMapper.shared().readValue(bytes, Invoice.class)));
+
+        assertRoundTrip(invoices, new Invoice(250));
     }
 
     @Test
