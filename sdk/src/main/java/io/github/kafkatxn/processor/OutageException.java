@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * Thrown by a transform if another system does not work at the moment, for example after the HTTP status 503. The
  * record is not at fault, so it does not become a dead letter. The processor repeats the record until it succeeds, and
  * stops after {@link ProcessorBuilder#giveUpAfter}. In a consumer group, the other records of its partition wait too.
- * They wait until that record is processed, even if its next attempts fail for other reasons.
+ * They wait until that record is processed, even if its next attempts fail for other reasons. If the system works for
+ * other records, throw a {@link RecordFailedException} instead.
  */
 public class OutageException extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import io.github.kafkatxn.processor.OutageException;
+import io.github.kafkatxn.processor.RecordFailedException;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.TransformTimeoutException;
 import io.github.kafkatxn.processor.internal.core.History;
@@ -43,7 +45,17 @@ class FailureRulesTest {
     static Stream<Arguments> verdicts() {
         Exception tooSlow = new RejectedRecordException("too slow", OUTAGE);
         Exception foreign = new RejectedRecordException("foreign", DENIED);
+        Exception ofPartner = new RecordFailedException("partner", OUTAGE);
+        Exception limited = new RecordFailedException("partner", new OutageException("429", null, Duration.ofHours(1)));
+        Exception ofAll = new OutageException("all partners", limited);
         return Stream.of(
+                arguments(ofPartner, 0, false, again(10)),
+                arguments(ofPartner, 6, false, new Verdict.GiveUp(7, Reason.ATTEMPTS, ofPartner)),
+                arguments(new ExecutionException(ofPartner), 0, false, again(10)),
+                arguments(new RecordFailedException("partner"), 0, true, again(10)),
+                arguments(new RecordFailedException("partner", DENIED), 0, false, again(10)),
+                arguments(limited, 0, false, again(10)),
+                arguments(ofAll, 6, false, new Verdict.Outage(ofAll)),
                 arguments(FAILURE, 0, false, again(10)),
                 arguments(FAILURE, 2, false, again(160)),
                 arguments(FAILURE, 5, false, again(1_000)),
@@ -77,6 +89,14 @@ class FailureRulesTest {
         assertThat(stop(true, catchThrowable(closed::size)))
                 .startsWith("CONFIGURATION")
                 .contains("FileChannel");
+    }
+
+    @Test
+    void aTransformCanBlameItsRecordForTheTimeoutOfASerializerButNotForAMissingTopic() {
+        Exception ofPartner = new RecordFailedException("partner");
+
+        assertThat(rules.decisive(OUTAGE, ofPartner)).isSameAs(ofPartner);
+        assertThat(rules.decisive(MISSING, ofPartner)).isSameAs(MISSING);
     }
 
     @Test
