@@ -25,7 +25,8 @@ public record PartitionStatus(
      * @param reason why it is not committed
      * @param since when the partition began to wait for it, as far as this instance knows
      * @param failure the exception of its last failed attempt, as text, or the cause for which the partition is not
-     *     read; empty if there is none. A processor keeps the first 10,000 characters of an exception
+     *     read; empty if there is none. A processor keeps the first 10,000 characters of an exception, or 200 if the
+     *     attempt has failed while an earlier record of the partition was not committed
      * @param transactionalId of the other producer, for {@link WaitReason#OPEN_TRANSACTION}. Null for other reasons, if
      *     the processor may not describe that id, and if the transaction holds the group's offset
      */

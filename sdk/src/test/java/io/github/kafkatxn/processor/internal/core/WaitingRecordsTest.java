@@ -116,6 +116,20 @@ class WaitingRecordsTest extends CoreFixture {
         assertThat(core.workers().hasOutage()).isFalse();
     }
 
+    @Test
+    void aRecordThatFailsBehindAnotherShowsTheBeginningOfItsFailureOnceItIsTheOldest() {
+        transformAll();
+        core.workers().describeFailure(poll(queue, 1).get(0), "the cause" + "!".repeat(1_000));
+        failNext(new Verdict.TryAgain(Duration.ofHours(1), true), 0);
+        assertThat(core.workers().lastFailure(queue)).isEmpty();
+
+        commit();
+
+        Blocker blocker = core.status().blocker(queue, now).orElseThrow();
+        assertThat(blocker.reason()).isEqualTo(WaitReason.RETRY);
+        assertThat(blocker.failure()).startsWith("the cause").hasSize(200);
+    }
+
     private long delayAfter(Verdict verdict) {
         failNext(verdict, 0);
         return core.workers().nextTaskAt() - now;
