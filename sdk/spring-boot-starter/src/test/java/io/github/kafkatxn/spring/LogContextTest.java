@@ -77,7 +77,7 @@ class LogContextTest {
 
         assertThat(contexts("paying")).containsExactly(at(0), at(0), at(1), at(2));
         assertThat(contexts("cannot be processed now")).containsExactly(at(0));
-        assertThat(contexts("writing a dead letter")).containsExactly(at(1));
+        assertThat(contexts("it becomes a dead letter in")).containsExactly(at(1));
     }
 
     @Test
@@ -89,7 +89,7 @@ class LogContextTest {
 
         assertThat(contexts("paying 3")).containsExactly(at(0));
         assertThat(contexts("could not process a batch")).containsExactly(at(0));
-        assertThat(contexts("writing a dead letter")).containsExactly(at(1));
+        assertThat(contexts("it becomes a dead letter in")).containsExactly(at(1));
     }
 
     @Test
@@ -104,7 +104,7 @@ class LogContextTest {
 
         assertThat(contexts("paying bad")).containsOnly(at(1));
         assertThat(contexts("paying last")).containsOnly(at(2));
-        assertThat(contexts("writing a dead letter")).containsExactly(at(1));
+        assertThat(contexts("it becomes a dead letter in")).containsExactly(at(1));
     }
 
     @Test

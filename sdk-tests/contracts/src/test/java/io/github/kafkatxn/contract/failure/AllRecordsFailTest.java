@@ -119,7 +119,7 @@ class AllRecordsFailTest extends ProcessorFixture {
             }));
 
             assertExactlyOnce(topics);
-            assertThat(log.lines("writing a dead letter")).hasSize(50);
+            assertThat(log.lines("it becomes a dead letter in")).hasSize(50);
             assertThat(log.lines("set maxDeadLettersInARow"))
                     .singleElement()
                     .asString()

@@ -89,7 +89,7 @@ abstract class BrokenDeploymentContract extends PromiseFixture {
             start(withLongTimeouts(withDefaults(kind, topics)).on(withWrongSerde(topics), topics.copy()));
             assertExactlyOnce(topics);
 
-            assertThat(log.lines("writing a dead letter to " + topics.deadLetters()))
+            assertThat(log.lines("it becomes a dead letter in " + topics.deadLetters()))
                     .hasSize(50);
             assertThat(log.lines(topics.in() + " in a row"))
                     .singleElement()

@@ -50,7 +50,9 @@ class OperatorSignalsTest extends PromiseFixture {
             }));
             probe().awaitCommittedOffset(topics.group(), topics.partition(0), 2);
 
-            assertThat(log.lines("on purpose")).isNotEmpty().allMatch(line -> line.contains("writing a dead letter"));
+            assertThat(log.lines("on purpose"))
+                    .isNotEmpty()
+                    .allMatch(line -> line.contains("it becomes a dead letter in"));
             assertThat(log.lines("Caused by: java.lang.NumberFormatException")).isNotEmpty();
         }
     }

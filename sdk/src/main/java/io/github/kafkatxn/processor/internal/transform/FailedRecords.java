@@ -53,7 +53,7 @@ final class FailedRecords {
         if (fate instanceof Fate.Retry move) {
             ProcessorLog.warnOrDebug(
                     warnings.allows(List.of(move.topic(), move.cause().getClass()), lane.now()),
-                    "{}: {} has failed (attempts: {}); moving it to {}, for another attempt in {}",
+                    "{}: {} has failed (attempts: {}); if its transaction commits, it moves to {}, for another attempt in {}",
                     lane,
                     record,
                     move.attempts(),
