@@ -4,7 +4,7 @@ import java.time.Instant;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
- * A dead letter that has been neither replayed nor discarded.
+ * A dead letter. {@link DeadLetters} returns only those that have been neither replayed nor discarded.
  *
  * @param id selects this dead letter in {@link LetterFilter#of}. It is safe in a URL, and never selects another dead
  *     letter, even if the dead-letter topic is created again

@@ -1,8 +1,14 @@
 package io.github.kafkatxn.cli;
 
-import io.github.kafkatxn.deadletter.DeadLetters.Counts;
 import io.github.kafkatxn.deadletter.Letter;
+import io.github.kafkatxn.deadletter.internal.LetterAccess;
+import io.github.kafkatxn.deadletter.internal.LetterAnswer;
+import io.github.kafkatxn.deadletter.internal.LetterQueries;
+import io.github.kafkatxn.deadletter.internal.LetterState.Status;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -14,6 +20,13 @@ final class ListCommand extends LetterCommand {
 
     @Mixin
     private Selection selection = new Selection();
+
+    @Option(
+            names = "--all",
+            order = 19,
+            description = "Also list the dead letters that were replayed or discarded, and show the state of each:"
+                    + " open, replayed or discarded. The other flags still select among them.")
+    private boolean all;
 
     @Option(
             names = "--limit",
@@ -31,29 +44,52 @@ final class ListCommand extends LetterCommand {
     @Override
     int run(Brokers brokers, Terminal terminal) {
         selection.explainTimes(terminal);
-        Table table = new Table(terminal, "ID", "FAILED AT", "INPUT", "KEY", "EXCEPTION", "MESSAGE");
+        Table table = new Table(terminal, cells("STATE", "ID", "FAILED AT", "INPUT", "KEY", "EXCEPTION", "MESSAGE"));
         AtomicLong listed = new AtomicLong();
-        Counts counts = builder(brokers).build().visit(selection.filter(terminal), letter -> {
+        AtomicLong leftOut = new AtomicLong();
+        var settings = LetterAccess.settings(builder(brokers).build());
+        LetterAnswer<?> answer = LetterQueries.visitAll(settings, selection.filter(terminal), (letter, status) -> {
+            if (!all && status != Status.OPEN) {
+                leftOut.incrementAndGet();
+                return true;
+            }
+            String state = status.name().toLowerCase(Locale.ROOT);
             if (json) {
-                LetterJson.of(letter).print(terminal);
+                Json line = LetterJson.of(letter);
+                (all ? line.put("state", state) : line).print(terminal);
             } else {
-                add(table, letter);
+                add(table, letter, state);
             }
             return listed.incrementAndGet() < limit;
         });
         if (!json) {
             table.print();
         }
-        return finish(terminal, counts.problems(), counts.hints());
+        if (listed.get() == 0 && leftOut.get() > 0) {
+            terminal.note(
+                    "note: the list leaves out " + Formats.count(leftOut.get(), "replayed or discarded dead letter")
+                            + ". Add --all for a complete list");
+        }
+        return finish(terminal, answer.problems(), answer.hints());
     }
 
-    private static void add(Table table, Letter letter) {
-        table.row(
+    private void add(Table table, Letter letter, String state) {
+        table.row((Object[]) cells(
+                state,
                 letter.id(),
-                letter.failedAt().truncatedTo(ChronoUnit.SECONDS),
+                letter.failedAt().truncatedTo(ChronoUnit.SECONDS).toString(),
                 letter.inputTopic() + "-" + letter.inputPartition() + "@" + letter.inputOffset(),
                 Formats.key(letter.record().key()),
                 Formats.simpleName(letter.exception()),
-                Formats.shortened(letter.message(), MESSAGE_WIDTH));
+                Formats.shortened(letter.message(), MESSAGE_WIDTH)));
+    }
+
+    /** {@return the cells of a row} The state follows the id, and appears only with {@code --all}. */
+    private String[] cells(String state, String... others) {
+        List<String> cells = new ArrayList<>(List.of(others));
+        if (all) {
+            cells.add(1, state);
+        }
+        return cells.toArray(String[]::new);
     }
 }

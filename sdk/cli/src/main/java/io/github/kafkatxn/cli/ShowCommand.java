@@ -32,7 +32,7 @@ final class ShowCommand extends LetterCommand {
                 throw new Failure(
                         Exit.FAILED,
                         "The group " + group + " has no dead letter " + id + ". It may have been replayed, discarded or"
-                                + " deleted, or belong to another group");
+                                + " deleted, or belong to another group. \"letters list --all\" also shows replayed and discarded dead letters");
             }
         } else if (json) {
             LetterJson.of(page.letters().getFirst()).print(terminal);

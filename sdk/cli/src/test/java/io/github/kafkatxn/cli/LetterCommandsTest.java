@@ -60,6 +60,35 @@ class LetterCommandsTest {
     }
 
     @Test
+    void allAlsoListsReplayedAndDiscardedLettersWithTheirState() {
+        cluster.write(Stream.of(letter("a", "E"), letter("b", "E")));
+        cluster.commit("replays", 0, 0);
+        letters("replay --key a --replay-topic replays --execute").ok();
+        letters("discard --key b --execute").ok();
+        cluster.write(Stream.of(letter("b", "E")));
+
+        assertThat(letters("list --all").ok().lines())
+                .map(line -> line.split(" +", -1)[1])
+                .containsExactly("STATE", "replayed", "discarded", "open");
+        assertThat(letters("list --all --key b --limit 1 --json").json()).containsEntry("state", "discarded");
+        assertThat(letters("list --all --key a").ok()).hasLineCount(2);
+        assertThat(letters("list --key b").ok()).hasLineCount(2).doesNotContain("STATE");
+        assertThat(letters("list --key b --json").json()).doesNotContainKey("state");
+
+        Run empty = letters("list --key a --json");
+        assertThat(empty.code()).isZero();
+        assertThat(empty.out()).isEmpty();
+        assertThat(empty.err()).hasLineCount(1).contains("leaves out 1 replayed or discarded dead letter.", "--all");
+        assertThat(letters("list --key c").err())
+                .contains("selects no dead letter")
+                .doesNotContain("--all");
+
+        String renamed = "letters list --all --json --key a" + cluster.flags.replace("payments", "renamed");
+        assertThat(Run.of(renamed).out()).isEmpty();
+        assertThat(Run.of(renamed + " --former-group payments").json()).containsEntry("state", "replayed");
+    }
+
+    @Test
     void aReplayToATopicThatTheGroupDoesNotReadNeedsForce() {
         cluster.write(Stream.of(letter("a", "E"), letter("b", "E")));
         cluster.commit("retries", 0, 0);

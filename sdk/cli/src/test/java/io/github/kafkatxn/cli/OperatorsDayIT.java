@@ -120,6 +120,7 @@ class OperatorsDayIT {
                     .fails(Exit.FAILED, "unused", "uthoriz");
             step("letters replay");
             step("letters discard");
+            step("letters list");
             assertPaid("bob", "erin", "carol");
         }
 

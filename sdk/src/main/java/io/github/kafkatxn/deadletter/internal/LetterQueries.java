@@ -2,9 +2,11 @@ package io.github.kafkatxn.deadletter.internal;
 
 import io.github.kafkatxn.deadletter.Letter;
 import io.github.kafkatxn.deadletter.LetterFilter;
+import io.github.kafkatxn.deadletter.internal.LetterState.Status;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,15 @@ public final class LetterQueries {
             return visitor.test(letter);
         });
         return found.with(new Totals(exceptions.total(), exceptions.largestFirst(), inputTopics.largestFirst()));
+    }
+
+    /**
+     * Also visits the letters that were replayed or discarded. The visitor returns whether it wants the next letter.
+     */
+    public static LetterAnswer<?> visitAll(
+            LetterSettings settings, LetterFilter filter, BiPredicate<Letter, Status> visitor) {
+        LetterScan.HistoryReader reader = visitor::test;
+        return scan(settings, filter, null, reader);
     }
 
     public static LetterAnswer<Letters> list(

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.deadletter.internal.LetterState.Entry;
 import io.github.kafkatxn.deadletter.internal.LetterState.Status;
-import java.util.BitSet;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,15 +26,17 @@ class LetterStateTest {
     void aMillionOffsetsSurviveCompactionInLittleSpace() {
         long seed = System.nanoTime();
         Random random = new Random(seed);
-        BitSet handled = new BitSet();
+        Status[] expected = new Status[1_010_000];
+        Arrays.fill(expected, Status.OPEN);
         Map<String, Entry> compacted = new HashMap<>();
         for (int first = 0; first < 1_000_000; first += 1_000) {
             List<LetterId> ids = LongStream.range(first, first + 1_000)
                     .filter(offset -> random.nextBoolean())
                     .mapToObj(offset -> new LetterId(2, offset, TOPIC))
                     .toList();
-            ids.forEach(id -> handled.set((int) id.offset()));
-            for (Entry entry : state.marking(ids, random.nextBoolean())) {
+            boolean replayed = random.nextBoolean();
+            ids.forEach(id -> expected[(int) id.offset()] = replayed ? Status.REPLAYED : Status.DISCARDED);
+            for (Entry entry : state.marking(ids, replayed)) {
                 state.apply(entry);
                 compacted.put(entry.key(), entry);
             }
@@ -44,8 +46,7 @@ class LetterStateTest {
         compacted.values().forEach(read::apply);
 
         assertThat(LongStream.range(0, 1_010_000)
-                        .filter(offset ->
-                                read.status(2, offset) != (handled.get((int) offset) ? Status.HANDLED : Status.OPEN))
+                        .filter(offset -> read.status(2, offset) != expected[(int) offset])
                         .findFirst())
                 .as("an offset with a wrong status, seed %d", seed)
                 .isEmpty();
@@ -63,7 +64,7 @@ class LetterStateTest {
         state.apply(marking(3));
 
         assertThat(LongStream.of(1, 2, 3).mapToObj(offset -> state.status(0, offset)))
-                .containsExactly(Status.HANDLED, Status.OPEN, Status.HANDLED);
+                .containsExactly(Status.REPLAYED, Status.OPEN, Status.REPLAYED);
     }
 
     @Test
@@ -114,7 +115,7 @@ class LetterStateTest {
         state.importing(Map.of(0, 5L), 200).forEach(state::apply);
         older.forEach(state::apply);
 
-        assertThat(state.status(0, 4)).isEqualTo(Status.HANDLED);
+        assertThat(state.status(0, 4)).isEqualTo(Status.REPLAYED);
         assertThat(state.status(0, 5)).isEqualTo(Status.OPEN);
         assertThat(state.importing(Map.of(0, 5L), 300)).isEmpty();
     }
