@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -133,20 +132,13 @@ class TransformTesterTest {
     }
 
     @Test
-    @SuppressWarnings("unchecked")
-    void itRefusesUnknownTopicsAndDatabases() {
-        builder.on(ORDERS, (DatabaseTransform<String, Long>) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {DatabaseTransform.class}, (proxy, method, args) -> {
-                    throw new AssertionError("the tester has used the database");
-                }));
+    void itRefusesUnknownTopics() {
+        builder.on(ORDERS, (order, outputs) -> {});
 
         try (var tester = TransformTester.of(builder)) {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> tester.process(TOTALS, "a", 1L))
                     .withMessageContaining("totals has no transform. The input topics are [orders]");
-            assertThatIllegalArgumentException()
-                    .isThrownBy(() -> tester.process(ORDERS, "a", 1L))
-                    .withMessageContaining("database transform");
         }
     }
 }

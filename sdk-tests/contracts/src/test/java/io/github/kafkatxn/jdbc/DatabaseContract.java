@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.github.kafkatxn.internal.config.ShellWord;
 import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.RecordFailedException;
 import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.processor.TransformTester;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -20,9 +23,12 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -160,20 +166,83 @@ abstract class DatabaseContract extends StatementsContract {
         first.close();
         shop.resetOffset(0);
         String message = Shop.stopMessage(shop.start(shop::pay));
-        assertThat(message).contains("at offset 0", "--to-offset 1");
-        for (String statement : message.substring(message.indexOf("DELETE"), message.lastIndexOf('`'))
-                .split(";", 0)) {
-            shop.execute(statement);
-        }
+        assertThat(message).contains("at offset 0", shop.orders.name() + ",0,1 >");
+        shop.paste(message.split("`", -1)[3]);
         shop.order("b");
         shop.start(shop::pay);
         shop.assertPaid("a", "a", "b");
     }
 
+    /** The group is behind in two partitions of one topic, and ahead in a second topic. */
+    @Test
+    void oneStatementResetsAllPartitionsOfAGroupWhoseNameNeedsQuotes() throws Exception {
+        String group = shop.name + " it's \"CORP\\pay\"; -- $HOME ?";
+        Topic<String, String> refunds = Topic.of("--" + shop.name + ".re_funds", Serdes::String, Serdes::String);
+        shop.create(refunds, 1, Map.of());
+        var transform = JdbcTransform.of(shop.database, shop::pay);
+        var builder = shop.processor(group, transform).on(refunds, transform);
+        shop.order(0, List.of("a"));
+        shop.order(1, List.of("b"));
+        shop.write(refunds, 0, List.of("c"));
+        Processor first = shop.start(builder);
+        Shop.await(() -> shop.applied().size() == 3);
+        shop.awaitEmpty("outputs");
+        first.close();
+        shop.write(refunds, 0, List.of("skipped"));
+        shop.resetOffsets(
+                group,
+                Map.of(
+                        shop.firstPartition,
+                        0L,
+                        new TopicPartition(shop.orders.name(), 1),
+                        0L,
+                        new TopicPartition(refunds.name(), 0),
+                        4L));
+
+        String[] message = Shop.stopMessage(shop.start(builder)).split("`", -1);
+
+        assertThat(message[0]).contains("If the group is behind", "If the group is ahead");
+        assertThat(message[1])
+                .contains(
+                        "%s,0,1 %s,0,1 %2$s,1,1 >".formatted(refunds.name(), shop.orders.name()), ShellWord.of(group));
+        assertThat(message[3]).startsWith("UPDATE").doesNotContain("DELETE");
+        shop.paste(message[3]);
+        shop.write(refunds, 0, List.of("d"));
+        Processor last = shop.start(builder);
+        Shop.await(() -> shop.applied().size() >= 6 || last.stopReason().isPresent());
+        assertThat(shop.applied()).containsExactlyInAnyOrder("a", "b", "c", "a", "b", "d");
+    }
+
+    @Test
+    void aTesterCommitsOnlyItsSuccessesAndLeavesTheDatabaseToAProcessor() throws Exception {
+        shop.execute("CREATE TABLE #ids (id VARCHAR(50) PRIMARY KEY)");
+        JdbcTransform.Handler<String, String> handler = (connection, order, outputs) -> {
+            shop.execute(connection, "INSERT INTO #ids VALUES ('" + order.value() + "')");
+            shop.pay(connection, order, outputs);
+            switch (order.value()) {
+                case "deadlock" -> throw new SQLException("deadlock", "40001");
+                case "partner" -> throw new RecordFailedException("slow", new SQLException("deadlock", "40001"));
+                case "commits" -> connection.commit();
+                default -> {}
+            }
+        };
+
+        try (var tester = TransformTester.of(shop.processor(shop.database, handler))) {
+            assertThat(Stream.of("a", "a", "bad", "deadlock", "partner", "commits", "b"))
+                    .map(order ->
+                            tester.process(shop.orders, order, order).verdict().name())
+                    .containsExactly("SUCCESS", "RETRY", "DEAD_LETTER", "OUTAGE", "RETRY", "STOP", "SUCCESS");
+        }
+
+        assertThat(shop.applied()).containsExactlyInAnyOrder("a", "b");
+        assertThat(shop.query("SELECT group_id FROM #positions UNION SELECT group_id FROM #outputs"))
+                .isEmpty();
+    }
+
     @Test
     void skippedRecordsStopTheProcessorButSkippedMarkersDoNot() throws Exception {
         skipTwoOrders();
-        assertThat(Shop.stopMessage(shop.start(shop::pay))).contains("has lost commits", "--to-offset 1");
+        assertThat(Shop.stopMessage(shop.start(shop::pay))).contains("has lost commits", ",0,1 >");
         shop.resetOffset(1);
         shop.start(shop::pay);
         shop.assertPaid("a", "b", "c");
@@ -193,7 +262,7 @@ abstract class DatabaseContract extends StatementsContract {
         Shop.await(() -> processor.awaitStop(Duration.ZERO).isPresent()
                 || !shop.applied().isEmpty());
         assertThat(shop.applied()).isEmpty();
-        assertThat(Shop.stopMessage(processor)).contains("has lost commits", "--to-offset 0");
+        assertThat(Shop.stopMessage(processor)).contains("has lost commits", ",0,0 >");
     }
 
     @Test

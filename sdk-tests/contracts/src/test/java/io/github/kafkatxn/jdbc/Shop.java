@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,9 +32,11 @@ import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
@@ -226,10 +229,36 @@ final class Shop implements AutoCloseable {
         }
     }
 
+    /** Runs the command of a message exactly as it is printed. */
+    void paste(String command) throws SQLException {
+        try (Connection connection = pool.getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute(command);
+        }
+    }
+
     void resetOffset(long offset) throws Exception {
-        admin.alterConsumerGroupOffsets(name, Map.of(firstPartition, new OffsetAndMetadata(offset)))
-                .all()
-                .get();
+        resetOffsets(name, Map.of(firstPartition, offset));
+    }
+
+    void resetOffsets(String group, Map<TopicPartition, Long> offsets) throws Exception {
+        Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
+        offsets.forEach((partition, offset) -> committed.put(partition, new OffsetAndMetadata(offset)));
+        admin.alterConsumerGroupOffsets(group, committed).all().get();
+    }
+
+    /** Commits an offset while the group has members, which an admin client cannot do. */
+    @SuppressWarnings("removal") // Only this constructor gives the metadata of a group without a member.
+    void commitInTransaction(TopicPartition partition, long offset) {
+        Map<String, Object> config =
+                helperConfig(Map.of("bootstrap.servers", servers, "transactional.id", name + "-other"));
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.sendOffsetsToTransaction(
+                    Map.of(partition, new OffsetAndMetadata(offset)), new ConsumerGroupMetadata(name));
+            producer.commitTransaction();
+        }
     }
 
     static List<String> numbered(String prefix, int count) {

@@ -89,6 +89,7 @@ abstract class StatementsContract {
 
         assertChange(sql -> OWN.deleteOutputs(sql, 9), "position 10, lock 0", "outputs 10");
         assertChange(sql -> OWN.deleteOutputs(sql, 10), "position 10, lock 0");
+        assertChange(OWN::delete);
     }
 
     @Test
@@ -102,7 +103,8 @@ abstract class StatementsContract {
         assertChange(sql -> sql.update(advice.split("`", -1)[1]), "position 10, lock 0", "outputs 10");
         assertChange(
                 sql -> {
-                    for (String statement : OWN.resetCommand(sql.tablePrefix()).split(";", 0)) {
+                    for (String statement : PartitionRows.resetCommand(sql.tablePrefix(), List.of(OWN), true)
+                            .split(";", 0)) {
                         sql.update(statement);
                     }
                     return true;
@@ -121,7 +123,8 @@ abstract class StatementsContract {
         accept(new TopicRows(group, "id-2", "orders"));
         shop.execute(stop(sql -> own.lock(sql, LOCK)).split("`", -1)[1]);
         assertThat(rows()).contains(group + " id-1 1: position 10, lock 0");
-        for (String statement : own.resetCommand(shop.database.tablePrefix).split(";", 0)) {
+        for (String statement : PartitionRows.resetCommand(shop.database.tablePrefix, List.of(own), true)
+                .split(";", 0)) {
             shop.execute(statement);
         }
 
