@@ -138,11 +138,11 @@ class ErrorClassifierCompletenessTest {
         String admin = "clients/admin/KafkaAdminClient";
         assertThat(constantsOf(admin + "$AdminClientRunnable")).contains("AdminClient is closing");
 
-        // SendFailures of the outbox
+        // MissingPartition, and SendFailures of the outbox
         assertThat(constantsOf("clients/producer/KafkaProducer"))
                 .contains(
                         "Topic %s not present in metadata",
-                        "of topic %s with partition count %d is not present in metadata")
+                        "Partition %d of topic %s with partition count %d is not present in metadata")
                 .contains("max.request.size", "buffer.memory");
     }
 

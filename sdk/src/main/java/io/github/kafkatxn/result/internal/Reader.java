@@ -22,7 +22,7 @@ public enum Reader {
     /** Runs a processor or a loop, which ends its transactions itself. */
     PROCESSOR;
 
-    boolean hasProducer() {
+    public boolean hasProducer() {
         return this != POOL && this != PROCESSOR;
     }
 }
