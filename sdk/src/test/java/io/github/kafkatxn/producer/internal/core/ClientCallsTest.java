@@ -74,6 +74,16 @@ class ClientCallsTest {
     }
 
     @Test
+    void doesNotRepeatACallWhoseWaitHasBecomeFutile() {
+        FutileWait futile = new FutileWait(Deadline.in(Duration.ZERO), () -> attempts.get() >= 2);
+
+        assertThat(calls(maxAttempts(10)).untilAnswered(Operation.ABORT, withinSeconds(60), futile, failingTimes(99)))
+                .isInstanceOf(TimeoutException.class);
+
+        assertThat(attempts).hasValue(2);
+    }
+
+    @Test
     void aRetryIntervalEndsAtTheDeadline() {
         ClientCalls calls = calls(RetryConfig.custom()
                 .maxAttempts(99)

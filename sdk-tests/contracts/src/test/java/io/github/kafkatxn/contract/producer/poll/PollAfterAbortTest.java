@@ -8,6 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.internal.commit.OffsetRenewal.Schedule;
+import io.github.kafkatxn.internal.commit.RenewalSchedules;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -31,13 +34,7 @@ class PollAfterAbortTest extends PollFixture {
     @ValueSource(strings = {"classic", "consumer"})
     void theFirstOffsetOfAPartitionReturnsWithItsLeaderEpoch(String protocol) {
         payer.withTwoInputs().start(protocol).orderAndPay("a");
-        awaitMarkers(payer.admin);
-        FaultRule skipped = kafka.faults()
-                .on(ApiKey.WRITE_TXN_MARKERS)
-                .topic("__consumer_offsets")
-                .answerWith(Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT);
-        payQuietOrder();
-        skipped.awaitHit();
+        payQuietOrderWithoutMarker();
 
         abortWithOffsets(1);
 
@@ -45,6 +42,31 @@ class PollAfterAbortTest extends PollFixture {
             assertThat(offset.offset()).isOne();
             assertThat(offset.leaderEpoch()).isPresent();
         });
+    }
+
+    @Test
+    void afterARenewalWhoseQuestionFailsTheNextOneRestoresTheOffset() {
+        String group = "payers-that-renew-again-at-once";
+        RenewalSchedules.shorten(group, new Schedule(Duration.ZERO, Duration.ofHours(1)));
+        payer.properties.put("group.id", group);
+        payer.withTwoInputs().start("classic").orderAndPay("a");
+        payQuietOrderWithoutMarker();
+        payer.consumer.pause(Set.of(MORE_ORDERS)); // A fetch could give the partition a next offset.
+        FaultRule refused = kafka.faults()
+                .on(ApiKey.OFFSET_FETCH)
+                .topic(MORE_ORDERS.topic())
+                .everyTime()
+                .answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        abortWithOffsets(1);
+        assertThat(refused.hits()).isPositive();
+        refused.remove();
+        assertThat(committedOffsets(payer.admin, group)).doesNotContainKey(MORE_ORDERS);
+
+        payer.orderAndPay("b");
+
+        assertThat(committedOffsets(payer.admin, group).get(MORE_ORDERS))
+                .extracting(OffsetAndMetadata::offset)
+                .isEqualTo(1L);
     }
 
     @Test
@@ -143,6 +165,16 @@ class PollAfterAbortTest extends PollFixture {
                 .map(each -> ((TxnOffsetCommitRequestData) each.request()).producerEpoch())
                 .distinct()
                 .count();
+    }
+
+    private void payQuietOrderWithoutMarker() {
+        awaitMarkers(payer.admin);
+        FaultRule skipped = kafka.faults()
+                .on(ApiKey.WRITE_TXN_MARKERS)
+                .topic("__consumer_offsets")
+                .answerWith(Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT);
+        payQuietOrder();
+        skipped.awaitHit();
     }
 
     private void payQuietOrder() {

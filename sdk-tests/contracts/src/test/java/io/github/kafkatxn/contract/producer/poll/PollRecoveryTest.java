@@ -157,6 +157,18 @@ class PollRecoveryTest extends PollFixture {
     }
 
     @Test
+    void anAbortOfSuchAReplayIsNoDoubtAlthoughAnEarlierCommitWas() {
+        payer.start("assign").order("a");
+        payer.meet(Mishap.DOUBT_COMMITTED);
+        payer.orderAndPay("b");
+        payer.consumer.seek(ORDERS, 1);
+
+        payer.meet(Mishap.ABORT);
+
+        payer.assertPays("a", "b", "b");
+    }
+
+    @Test
     void recordsThatAnotherTransactionOfTheProducerHasCommittedDoNotComeAgain() {
         payer.start("assign").orderAndPay("a");
         payer.order("b");
