@@ -1,8 +1,11 @@
 package io.github.kafkatxn.internal.client;
 
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
+import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.apache.kafka.clients.ApiVersions;
 import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.clients.CommonClientConfigs;
@@ -23,8 +26,8 @@ import org.apache.kafka.common.telemetry.internals.ClientTelemetrySender;
 import org.apache.kafka.common.utils.Time;
 
 /**
- * Calls the internal methods of kafka-clients whose names or parameters differ between the versions 4.1 and 4.4. If
- * another version has changed them again, a call throws a {@link LinkageError}, as a direct call would.
+ * Calls the internal methods of kafka-clients whose names or parameters differ between its versions. If a later version
+ * has changed them again, a call throws a {@link LinkageError}, as a direct call would.
  */
 public final class ClientCompatibility {
 
@@ -62,7 +65,7 @@ public final class ClientCompatibility {
             MetadataUpdater brokers) {
         return call(KafkaClient.class, () -> {
             Object log = logContext("[kafka-txn clientId=" + clientId + "] ");
-            return new Overloads()
+            return Objects.requireNonNull(new Overloads()
                     .require(AbstractConfig.class, config)
                     .require(String.class, clientId, "kafka-txn") // the prefix of the metrics
                     .require(int.class, 1, requestTimeoutMillis) // the requests in flight
@@ -77,7 +80,7 @@ public final class ClientCompatibility {
                     .offer(ClientTelemetrySender.class, null)
                     .offer(List.class, config.getList(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG)) // since 4.4
                     .offer(Uuid.class, Uuid.randomUuid()) // the client instance id of KIP-1313
-                    .call(clientUtils, "createNetworkClient");
+                    .call(clientUtils, "createNetworkClient", null));
         });
     }
 
@@ -106,6 +109,33 @@ public final class ClientCompatibility {
                             channels,
                             log);
         });
+    }
+
+    /**
+     * Begins a connection, as {@code Selector.connect} does.
+     *
+     * @param selector the result of {@link #newSelector}
+     * @param id the id of the connection
+     * @param address the address of the broker
+     * @param sendBuffer the value of {@code send.buffer.bytes}
+     * @param receiveBuffer the value of {@code receive.buffer.bytes}
+     * @throws IOException if the address cannot be resolved or reached
+     */
+    public static void connect(Object selector, String id, InetSocketAddress address, int sendBuffer, int receiveBuffer)
+            throws IOException {
+        try {
+            var _ = new Overloads()
+                    .require(String.class, id)
+                    .require(InetSocketAddress.class, address)
+                    .require(int.class, sendBuffer, receiveBuffer)
+                    .offer(Uuid.class, Uuid.randomUuid()) // the client instance id of KIP-1313
+                    .call(selector.getClass(), "connect", selector);
+        } catch (ReflectiveOperationException e) {
+            if (e.getCause() instanceof IOException unreachable) {
+                throw unreachable;
+            }
+            throw unchecked(e);
+        }
     }
 
     /**
@@ -138,13 +168,20 @@ public final class ClientCompatibility {
     private static <T> T call(Class<T> type, Call call) {
         try {
             return type.cast(call.run());
-        } catch (InvocationTargetException e) {
-            if (e.getCause() instanceof LinkageError changed) {
-                throw changed;
-            }
-            throw e.getCause() instanceof RuntimeException why ? why : new KafkaException(e.getCause());
         } catch (ReflectiveOperationException | IllegalArgumentException e) {
-            throw new LinkageError("this library does not know the internals of this version of kafka-clients", e);
+            throw unchecked(e);
         }
+    }
+
+    /** {@return the exception of the method that was called} Throws a {@link LinkageError} for other internals. */
+    private static RuntimeException unchecked(Exception failure) {
+        if (!(failure instanceof InvocationTargetException)) {
+            throw new LinkageError(
+                    "this library does not know the internals of this version of kafka-clients", failure);
+        }
+        if (failure.getCause() instanceof LinkageError changed) {
+            throw changed;
+        }
+        return failure.getCause() instanceof RuntimeException why ? why : new KafkaException(failure.getCause());
     }
 }

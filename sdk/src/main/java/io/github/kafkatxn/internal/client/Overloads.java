@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls a static method whose parameters differ between versions. It assigns the arguments by their types, and chooses
- * the shortest overload for which it has all of them. Not thread-safe.
+ * Calls a method whose parameters differ between versions. It assigns the arguments by their types, and chooses the
+ * shortest overload for which it has all of them. Not thread-safe.
  */
 final class Overloads {
     private final Map<Class<?>, List<@Nullable Object>> arguments = new HashMap<>();
@@ -33,7 +33,9 @@ final class Overloads {
         return this;
     }
 
-    Object call(Class<?> owner, String name) throws ReflectiveOperationException {
+    /** @param target null for a static method */
+    @Nullable
+    Object call(Class<?> owner, String name, @Nullable Object target) throws ReflectiveOperationException {
         Method method = Arrays.stream(owner.getMethods())
                 .filter(each -> each.getName().equals(name) && fits(List.of(each.getParameterTypes())))
                 .min(Comparator.comparingInt(Method::getParameterCount))
@@ -43,7 +45,7 @@ final class Overloads {
         for (int i = 0; i < values.length; i++) {
             values[i] = valuesOf(types.get(i)).get(Collections.frequency(types.subList(0, i), types.get(i)));
         }
-        return method.invoke(null, values);
+        return method.invoke(target, values);
     }
 
     private boolean fits(List<Class<?>> types) {

@@ -170,7 +170,7 @@ final class LeaderConnections {
         }
         LeaderConnection connection = new LeaderConnection(node);
         try {
-            selector.connect(id, addresses.next(node), sendBuffer, receiveBuffer);
+            ClientCompatibility.connect(selector, id, addresses.next(node), sendBuffer, receiveBuffer);
             byId.put(id, connection);
         } catch (IOException e) {
             connection.fail(new DisconnectException("node " + node + " cannot be reached", e));

@@ -1,13 +1,16 @@
 package io.github.kafkatxn.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.ApiVersions;
@@ -22,6 +25,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.metrics.Sensor;
+import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.telemetry.internals.ClientTelemetrySender;
 import org.apache.kafka.common.utils.Time;
@@ -30,7 +34,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Later versions of kafka-clients change the parameters of {@code ClientUtils.createNetworkClient}. */
+/**
+ * Later versions of kafka-clients change the parameters of {@code ClientUtils.createNetworkClient} and
+ * {@code Selector.connect}.
+ */
 class NextClientTest {
 
     @ParameterizedTest
@@ -54,10 +61,44 @@ class NextClientTest {
         }
     }
 
+    @Test
+    void aSelectorThatNeedsAClientInstanceIdReceivesOne() throws IOException {
+        var selector = new SelectorWithInstanceId();
+        var address = InetSocketAddress.createUnresolved("localhost", 1);
+
+        ClientCompatibility.connect(selector, "1", address, 10, 20);
+
+        assertThat(selector.arguments).containsExactly("1", address, 10, 20);
+    }
+
+    /** The caller catches it, and tries the next address of the broker. */
+    @Test
+    void theIoExceptionOfASelectorReachesTheCaller() {
+        try (Metrics metrics = new Metrics();
+                Selector selector = ClientCompatibility.newSelector(config(), "shop", metrics)) {
+            var address = InetSocketAddress.createUnresolved("localhost", 1);
+
+            assertThatIOException().isThrownBy(() -> ClientCompatibility.connect(selector, "1", address, 10, 20));
+        }
+    }
+
+    private static AbstractConfig config() {
+        return BrokerConnections.config(ClientSettings.of(Map.of("bootstrap.servers", "localhost:1")));
+    }
+
     private static KafkaClient create(Class<?> clientUtils, Metrics metrics) {
-        AbstractConfig config = BrokerConnections.config(ClientSettings.of(Map.of("bootstrap.servers", "localhost:1")));
         return ClientCompatibility.newNetworkClient(
-                clientUtils, config, "shop", metrics, 1234, new ManualMetadataUpdater());
+                clientUtils, config(), "shop", metrics, 1234, new ManualMetadataUpdater());
+    }
+
+    /** The method has the client instance id of KIP-1313. */
+    public static final class SelectorWithInstanceId {
+        final List<Object> arguments = new ArrayList<>();
+
+        public void connect(String id, InetSocketAddress address, int sendBuffer, int receiveBuffer, Uuid instanceId) {
+            assertThat(instanceId).isNotNull();
+            arguments.addAll(List.of(id, address, sendBuffer, receiveBuffer));
+        }
     }
 
     /** The only overload has the client instance id of KIP-1313. */

@@ -101,10 +101,11 @@ enum TwoAddresses {
                             try (var offsets = new StableOffsets(ClientSettings.of(settings.properties()))) {
                                 Node broker = new Node(0, HOST, address.port());
                                 assertThat(offsets.fetch(
-                                                broker,
-                                                service.name,
-                                                List.of(partition),
-                                                Deadline.in(Duration.ofSeconds(30))))
+                                                        broker,
+                                                        service.name,
+                                                        List.of(partition),
+                                                        Deadline.in(Duration.ofSeconds(30)))
+                                                .orElseThrow())
                                         .containsKey(partition);
                             }
                         })

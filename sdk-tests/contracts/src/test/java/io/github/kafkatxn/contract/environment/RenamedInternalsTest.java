@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -35,6 +37,11 @@ class RenamedInternalsTest {
             List.of(Path.of("../../sdk/docs/trust.md"), Path.of("src/test/resources/kafka-internals.txt"));
     private static final List<String> HEADINGS =
             List.of("## What it touches in kafka-clients", "## Fields", "## Classes and metrics");
+
+    /** The names of the programs whose consumer lacks that property. */
+    private static final List<String> PROPERTIES =
+            List.of("enable.auto.commit", "isolation.level", "auto.offset.reset");
+
     private static final Pattern NAME = Pattern.compile("`([^`]+)`");
 
     @AutoClose("shutdownNow")
@@ -44,6 +51,10 @@ class RenamedInternalsTest {
     record Row(List<String> names, String without) {
         boolean stopsAcknowledgements() {
             return without.contains("Share acknowledgements in a transaction fail.");
+        }
+
+        boolean refusesPoll() {
+            return without.contains("`Transaction.poll` refuses the consumer.");
         }
 
         @Override
@@ -66,7 +77,9 @@ class RenamedInternalsTest {
 
     @Test
     void allInternalsThatNoProgramNeedsAreRenamed() throws Exception {
-        check(new Row(namesOf(rows().stream().filter(row -> !row.stopsAcknowledgements())), ""), 2);
+        check(
+                new Row(namesOf(rows().stream().filter(row -> !row.stopsAcknowledgements() && !row.refusesPoll())), ""),
+                2);
     }
 
     @ParameterizedTest
@@ -96,8 +109,26 @@ class RenamedInternalsTest {
         }
     }
 
+    /** @param lostCheck the program that the internal protects, if no other one does */
     @ParameterizedTest
-    @MethodSource("rowsThatStopAcknowledgements")
+    @CsvSource({
+        "SubscriptionState, ''",
+        "AutoOffsetResetStrategy, ''",
+        "positionOrNull, ''",
+        "pollStartMs, ''",
+        "Metadata.topicIds, recreated",
+        "OffsetFetchRequest$Builder.forTopicNames, ''"
+    })
+    void theLossOfOneInternalLeavesTheOtherChecksOfPoll(String name, String lostCheck) throws Exception {
+        List<String> programs = new ArrayList<>(List.of("poll", "renewal", "seek", "recreated"));
+        programs.addAll(PROPERTIES);
+        programs.remove(lostCheck);
+
+        check(new Row(List.of(name), ""), ClusterSettings.builder().nodes(1), programs);
+    }
+
+    @ParameterizedTest
+    @MethodSource("rowsThatStopAProgram")
     void theInternalsOfOneRowAreRenamed(Row row) throws Exception {
         check(row, 2);
     }
@@ -139,8 +170,8 @@ class RenamedInternalsTest {
         return rows.flatMap(row -> row.names().stream()).distinct().toList();
     }
 
-    static Stream<Row> rowsThatStopAcknowledgements() throws IOException {
-        return rows().stream().filter(Row::stopsAcknowledgements);
+    static Stream<Row> rowsThatStopAProgram() throws IOException {
+        return rows().stream().filter(row -> row.stopsAcknowledgements() || row.refusesPoll());
     }
 
     static Stream<Arguments> eachNameWithBothTransactionVersions() throws IOException {
@@ -157,12 +188,33 @@ class RenamedInternalsTest {
     }
 
     private void check(Row row, int transactionVersion) throws Exception {
-        List<String> programs = new ArrayList<>(List.of("producer", "poll", "loop", "processor", "ledger"));
+        List<String> programs = new ArrayList<>(List.of("producer", "poll", "renewal", "loop", "processor", "ledger"));
+        programs.addAll(PROPERTIES);
         ClusterSettings.Builder settings = ClusterSettings.builder().transactionVersion(transactionVersion);
         if (transactionVersion == 2) {
             settings.shareVersion(3);
             programs.add("acknowledgements");
         }
+        check(row, settings, programs);
+    }
+
+    /** {@return the words of the reason for each program that must stop without an output} */
+    private static Map<String, List<String>> expectedStops(Row row) {
+        Map<String, List<String>> stops = new HashMap<>();
+        stops.put("recreated", List.of("RecreatedTopicException"));
+        PROPERTIES.forEach(property -> stops.put(property, List.of("needs a consumer with", property)));
+        if (row.refusesPoll()) {
+            Stream.concat(Stream.of("poll", "renewal"), PROPERTIES.stream())
+                    .forEach(program -> stops.put(program, List.of("Use kafka-clients 4.1.0 to", "own-offsets.md")));
+        }
+        if (row.stopsAcknowledgements()) {
+            stops.put("acknowledgements", List.of("kafka-clients"));
+        }
+        return stops;
+    }
+
+    private void check(Row row, ClusterSettings.Builder settings, List<String> programs) throws Exception {
+        Map<String, List<String>> stops = expectedStops(row);
         try (var loader = new RenamedInternalsLoader(CopyPrograms.class, row.names());
                 var kafka = ReferenceCluster.start(settings.build())) {
             var copy = programs(loader);
@@ -173,8 +225,8 @@ class RenamedInternalsTest {
                 String program = run.getKey();
                 Optional<String> stopReason = run.getValue().get();
                 List<TopicRecord> outputs = kafka.records(program);
-                if (program.equals("acknowledgements") && row.stopsAcknowledgements()) {
-                    assertThat(stopReason).as(program).get().asString().contains("kafka-clients");
+                if (stops.containsKey(program)) {
+                    assertThat(stopReason).as(program).get().asString().contains(stops.get(program));
                     assertThat(outputs).as(program).isEmpty();
                 } else {
                     assertThat(stopReason).as(program).isEmpty();
@@ -185,7 +237,9 @@ class RenamedInternalsTest {
                 }
                 assertThat(kafka.records(program + "-dead")).as(program).isEmpty();
             }
-            kafka.faults().verifyUsed();
+            if (!row.refusesPoll()) {
+                kafka.faults().verifyUsed();
+            }
         }
     }
 }

@@ -1,43 +1,32 @@
 package io.github.kafkatxn.producer.internal.offsets;
 
+import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
-import io.github.kafkatxn.internal.wire.BrokerConnections;
-import io.github.kafkatxn.internal.wire.ErrorCodeExceptions;
-import io.github.kafkatxn.internal.wire.RetryLoop;
-import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.config.AbstractConfig;
-import org.apache.kafka.common.errors.ApiException;
-import org.apache.kafka.common.errors.RetriableException;
-import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.message.OffsetFetchRequestData;
-import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
-import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
-import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
-import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
-import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.OffsetFetchRequest;
-import org.apache.kafka.common.requests.OffsetFetchResponse;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Fetches committed offsets from a given broker. Kafka's clients choose the broker themselves, and can reach a former
  * coordinator. Another thread may call {@link #close} at any time.
+ *
+ * <p>If kafka-clients has unknown internals, a call has no answer. The caller then continues as if it did not know the
+ * broker. Only {@link OffsetFetches} names those internals, so this class loads with each version.
  */
 public final class StableOffsets implements AutoCloseable {
-    private final BrokerConnections connections;
-    private final RetryLoop retries;
+    private static final Logger LOG = LoggerFactory.getLogger(StableOffsets.class);
+    private static final AtomicBoolean WARNED = new AtomicBoolean();
+
+    private final Optional<OffsetFetches> fetches;
 
     /**
      * Creates the connections, but does not connect yet.
@@ -45,9 +34,7 @@ public final class StableOffsets implements AutoCloseable {
      * @param producer the settings of a {@code KafkaProducer} that may commit offsets of the group
      */
     public StableOffsets(ClientSettings producer) {
-        AbstractConfig config = BrokerConnections.config(producer);
-        this.connections = BrokerConnections.open(config);
-        this.retries = new RetryLoop(config, connections::pause);
+        this.fetches = ifSupported(() -> new OffsetFetches(producer));
     }
 
     /**
@@ -57,86 +44,48 @@ public final class StableOffsets implements AutoCloseable {
      * @param group the group id
      * @param partitions at least one partition
      * @param deadline when to give up
-     * @return the offsets, without the partitions that have none
+     * @return the offsets, without the partitions that have none; empty with unknown internals
      * @throws RuntimeException the error of the broker, for example if it is no longer the coordinator
      */
-    public Map<TopicPartition, OffsetAndMetadata> fetch(
+    public Optional<Map<TopicPartition, OffsetAndMetadata>> fetch(
             Node coordinator, String group, Collection<TopicPartition> partitions, Deadline deadline) {
-        return fetch(coordinator, group, partitions, true, deadline);
+        return fetches.flatMap(open -> ifSupported(() -> open.fetch(coordinator, group, partitions, true, deadline)));
     }
 
     /** The same, but it ignores the offsets of open transactions, and does not wait for them. */
-    public Map<TopicPartition, OffsetAndMetadata> fetchDespiteTransactions(
+    public Optional<Map<TopicPartition, OffsetAndMetadata>> fetchDespiteTransactions(
             Node coordinator, String group, Collection<TopicPartition> partitions, Deadline deadline) {
-        return fetch(coordinator, group, partitions, false, deadline);
+        return fetches.flatMap(open -> ifSupported(() -> open.fetch(coordinator, group, partitions, false, deadline)));
     }
 
-    /** {@return whether the coordinator knows a topic with this id} A broker before Apache Kafka 4.1 confirms none. */
+    /**
+     * {@return whether the coordinator knows a topic with this id} A broker before Apache Kafka 4.1 confirms none, and
+     * neither does a client with unknown internals.
+     */
     public boolean confirms(Node coordinator, String group, String topic, Uuid id, Deadline deadline) {
-        return TopicIdCheck.unconfirmed(connections, coordinator, group, Map.of(topic, id), deadline)
-                .isEmpty();
+        return fetches.flatMap(open -> ifSupported(() -> open.confirms(coordinator, group, topic, id, deadline)))
+                .orElse(false);
     }
 
-    private Map<TopicPartition, OffsetAndMetadata> fetch(
-            Node coordinator, String group, Collection<TopicPartition> partitions, boolean stable, Deadline deadline) {
-        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-        retries.run(
-                () -> read(send(coordinator, group, partitions, stable, deadline), offsets),
-                last -> new TimeoutException("an open transaction still contains offsets of " + partitions, last),
-                _ -> {},
-                deadline);
-        return offsets;
-    }
-
-    private OffsetFetchResponseGroup send(
-            Node coordinator, String group, Collection<TopicPartition> partitions, boolean stable, Deadline deadline) {
-        List<OffsetFetchRequestTopics> topics = partitions.stream()
-                .collect(Collectors.groupingBy(
-                        TopicPartition::topic, Collectors.mapping(TopicPartition::partition, Collectors.toList())))
-                .entrySet()
-                .stream()
-                .map(topic ->
-                        new OffsetFetchRequestTopics().setName(topic.getKey()).setPartitionIndexes(topic.getValue()))
-                .toList();
-        OffsetFetchRequestData request = new OffsetFetchRequestData()
-                .setRequireStable(stable)
-                .setGroups(
-                        List.of(new OffsetFetchRequestGroup().setGroupId(group).setTopics(topics)));
-        OffsetFetchResponse response = (OffsetFetchResponse) connections
-                .send(coordinator, OffsetFetchRequest.Builder.forTopicNames(request, true), deadline)
-                .responseBody();
-        return response.group(group);
-    }
-
-    /** {@return the error of a partition whose offset is in an open transaction, or null} */
-    private static @Nullable RetriableException read(
-            OffsetFetchResponseGroup answer, Map<TopicPartition, OffsetAndMetadata> offsets) {
-        Errors.forCode(answer.errorCode()).maybeThrow();
-        offsets.clear();
-        for (OffsetFetchResponseTopics topic : answer.topics()) {
-            for (OffsetFetchResponsePartitions each : topic.partitions()) {
-                TopicPartition partition = new TopicPartition(topic.name(), each.partitionIndex());
-                Errors error = Errors.forCode(each.errorCode());
-                ApiException failure = ErrorCodeExceptions.of(error, partition, answer.groupId());
-                if (error == Errors.UNSTABLE_OFFSET_COMMIT) {
-                    return (RetriableException) failure;
-                }
-                if (failure != null) {
-                    throw failure;
-                }
-                if (each.committedOffset() >= 0) {
-                    offsets.put(
-                            partition,
-                            new OffsetAndMetadata(each.committedOffset(), Optional.empty(), each.metadata()));
-                }
+    private static <T> Optional<T> ifSupported(Supplier<T> call) {
+        try {
+            return Optional.of(call.get());
+        } catch (LinkageError e) {
+            if (WARNED.compareAndSet(false, true)) {
+                LOG.warn(
+                        "Cannot ask a chosen broker for committed offsets, because kafka-clients has other internals"
+                                + " than expected ({}). The library relies on Kafka's consumer and admin client, which"
+                                + " can reach a former group coordinator. To avoid this, use kafka-clients {}.",
+                        e.toString(),
+                        ClientVersion.RECOMMENDED);
             }
+            return Optional.empty();
         }
-        return null;
     }
 
     /** Ends a running call, and closes the connections. */
     @Override
     public void close() {
-        connections.close(Deadline.in(Duration.ofSeconds(1)));
+        fetches.ifPresent(open -> open.close());
     }
 }

@@ -6,7 +6,7 @@
  * <p>{@code TxnOffsetCommit} encodes a request, and {@code OffsetParts} splits a large one. {@code TopicIds} looks up
  * the ids, and {@code KnownTopicIds} passes them on to the next client. {@code TopicIdCheck} compares them after a
  * request by name, and {@code OffsetMetadataCheck} checks the length of metadata. {@code OffsetsListener} and
- * {@code StableOffsets} help to find out what became of offsets.
+ * {@code StableOffsets} help to find out what became of offsets, the latter with {@code OffsetFetches}.
  */
 @NullMarked
 package io.github.kafkatxn.producer.internal.offsets;

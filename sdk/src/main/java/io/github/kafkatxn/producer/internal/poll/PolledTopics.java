@@ -5,25 +5,26 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
+import org.apache.kafka.common.ClusterResource;
 import org.apache.kafka.common.ClusterResourceListener;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.jspecify.annotations.Nullable;
 
 /** The ids that the topics of a consumer had when it got its positions in them. Only the thread that polls uses it. */
 final class PolledTopics {
-    private final @Nullable ConsumerState state;
+    private final ConsumerState state;
     private final Map<String, Uuid> ids = new HashMap<>();
     private Set<TopicPartition> assigned = Set.of();
 
-    /** @param state null if the consumer hides it. It then reveals no ids */
-    PolledTopics(@Nullable ConsumerState state) {
+    PolledTopics(ConsumerState state) {
         this.state = state;
     }
 
     /** An idle topic needs its id too, because the position in it is wrong once it is recreated. */
     void polled(Set<TopicPartition> now, Set<TopicPartition> inTransaction) {
-        if (state == null) {
+        Supplier<Map<String, Uuid>> ofConsumer = state.topicIds();
+        if (ofConsumer == null) {
             return;
         }
         if (!now.equals(assigned)) {
@@ -33,7 +34,8 @@ final class PolledTopics {
             inTransaction.forEach(partition -> used.add(partition.topic()));
             ids.keySet().retainAll(used);
         }
-        now.forEach(partition -> ids.computeIfAbsent(partition.topic(), state::topicId));
+        now.forEach(partition ->
+                ids.computeIfAbsent(partition.topic(), topic -> ofConsumer.get().get(topic)));
     }
 
     void forget(Set<String> recreated) {
@@ -46,8 +48,9 @@ final class PolledTopics {
 
     /** Reports the cluster of the consumer, unless it hides that. */
     void reportCluster(ClusterResourceListener listener) {
-        if (state != null) {
-            listener.onUpdate(state.cluster());
+        Supplier<ClusterResource> cluster = state.cluster();
+        if (cluster != null) {
+            listener.onUpdate(cluster.get());
         }
     }
 }

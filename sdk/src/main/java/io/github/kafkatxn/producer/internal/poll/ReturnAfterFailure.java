@@ -1,6 +1,6 @@
 package io.github.kafkatxn.producer.internal.poll;
 
-import io.github.kafkatxn.internal.client.ConsumerState.Position;
+import io.github.kafkatxn.internal.client.FetchPositions.Position;
 import io.github.kafkatxn.internal.commit.CommitProof;
 import io.github.kafkatxn.producer.internal.poll.UnreadableRecords.Unreadable;
 import java.util.HashMap;

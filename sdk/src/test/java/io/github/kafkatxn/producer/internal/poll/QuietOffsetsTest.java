@@ -2,6 +2,7 @@ package io.github.kafkatxn.producer.internal.poll;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.internal.client.ConsumerState;
 import io.github.kafkatxn.internal.commit.OffsetRenewal.Schedule;
 import io.github.kafkatxn.internal.commit.RenewalSchedules;
 import java.time.Duration;
@@ -22,7 +23,11 @@ class QuietOffsetsTest {
     @CsvSource({"true, 1, member, true", "true, -1, '', false", "false, -1, '', true"})
     void aSubscriberRenewsOnlyAsAMember(boolean subscribes, int generation, String memberId, boolean renews) {
         RenewalSchedules.shorten(GROUP, new Schedule(Duration.ZERO, Duration.ZERO));
-        var quiet = new QuietOffsets(GROUP, new OffsetHistory(), new ConsumerPositions(null), new PolledTopics(null));
+        var quiet = new QuietOffsets(
+                GROUP,
+                new OffsetHistory(),
+                new ConsumerPositions(ConsumerState.HIDDEN),
+                new PolledTopics(ConsumerState.HIDDEN));
         var consumer = new MockConsumer<String, String>("earliest") {
             @Override
             @SuppressWarnings("removal") // A test has no other way to create one.
