@@ -109,7 +109,7 @@ class RenamedInternalsTest {
         }
     }
 
-    /** @param lostCheck the program that the internal protects, if no other one does */
+    /** @param lostCheck the program that only this internal protects, or "" */
     @ParameterizedTest
     @CsvSource({
         "SubscriptionState, ''",
@@ -120,7 +120,7 @@ class RenamedInternalsTest {
         "OffsetFetchRequest$Builder.forTopicNames, ''"
     })
     void theLossOfOneInternalLeavesTheOtherChecksOfPoll(String name, String lostCheck) throws Exception {
-        List<String> programs = new ArrayList<>(List.of("poll", "renewal", "seek", "recreated"));
+        List<String> programs = new ArrayList<>(List.of("poll", "renewal", "seek", "direct", "recreated"));
         programs.addAll(PROPERTIES);
         programs.remove(lostCheck);
 
@@ -201,6 +201,7 @@ class RenamedInternalsTest {
     /** {@return the words of the reason for each program that must stop without an output} */
     private static Map<String, List<String>> expectedStops(Row row) {
         Map<String, List<String>> stops = new HashMap<>();
+        stops.put("direct", List.of("outside of a transaction"));
         stops.put("recreated", List.of("RecreatedTopicException"));
         PROPERTIES.forEach(property -> stops.put(property, List.of("needs a consumer with", property)));
         if (row.refusesPoll()) {

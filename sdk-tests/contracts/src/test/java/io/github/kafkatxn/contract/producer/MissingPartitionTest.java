@@ -129,7 +129,7 @@ class MissingPartitionTest {
     void anOutageCausesAReplayEvenIfThePartitionWasMissingBefore() {
         try (var producer = producer(700)) {
             replayUntilStop(producer);
-            FaultRule outage = metadataOfProducers().closeBeforeHandling();
+            FaultRule outage = metadataOfProducers().hold();
             eventually("a question without an answer").pollInSameThread().until(() -> {
                 attempt(producer, 1);
                 return outage.hits() > 0;
@@ -138,6 +138,8 @@ class MissingPartitionTest {
 
             Failure failure = attempt(producer, 1);
 
+            outage.release();
+            assertThat(failure.error.message()).contains("Partition 1 of topic out");
             assertThat(failure.error.action()).isEqualTo(Action.ABORT_AND_REPLAY);
             assertThat(failure.refusedRecord).isEmpty();
         }
