@@ -43,6 +43,27 @@ class RelayTest {
     }
 
     @Test
+    void theDelaysOfRequestsAddUpOnAnOpenConnection() throws Exception {
+        Duration delay = Duration.ofMillis(100);
+        byte[] frames = frames(3);
+        try (ServerSocket broker = new ServerSocket(0, 1, LOOPBACK);
+                Socket client = new Socket(LOOPBACK, relay.listen(broker.getLocalPort()));
+                Socket accepted = broker.accept()) {
+            accepted.setSoTimeout(60_000);
+            client.getOutputStream().write(frames);
+            assertThat(accepted.getInputStream().readNBytes(frames.length)).isEqualTo(frames);
+
+            relay.requestDelay(delay);
+            long start = System.nanoTime();
+            client.getOutputStream().write(frames);
+
+            assertThat(accepted.getInputStream().readNBytes(frames.length)).isEqualTo(frames);
+            // A lower bound holds under any load.
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(delay.multipliedBy(3));
+        }
+    }
+
+    @Test
     void negativeRoundTripIsRefused() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> relay.roundTrip(Duration.ofMillis(-1)))
