@@ -2,11 +2,14 @@ package io.github.kafkatxn.soak;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -46,6 +49,11 @@ final class OutputCheck {
     private int lastPosition = -1;
     private int secondsWithoutProgress;
     private boolean stalled;
+    private int stalls;
+    private int stallPosition;
+
+    /** The count of each harm at the end of the previous event. */
+    private final Map<Harm, Integer> earlierHarms = new EnumMap<>(Harm.class);
 
     OutputCheck(ProgramCopy copy) {
         this.copy = copy;
@@ -85,14 +93,31 @@ final class OutputCheck {
 
     /** {@return whether each key has an output of this order or a later one, or the copy has stalled or stopped} */
     synchronized boolean isDoneWith(int order) {
-        return position() >= order || stalled || !stops.isEmpty();
+        return position() >= order || !isWorking();
+    }
+
+    synchronized boolean isWorking() {
+        return !stalled && stops.isEmpty();
+    }
+
+    /** {@return how many of the orders from {@code from} until before {@code to} have both of their outputs} */
+    synchronized int committedOrders(int from, int to) {
+        return (int) IntStream.range(from, to)
+                .filter(order -> seen.containsAll(OrderHalf.of(order)))
+                .count();
     }
 
     /** Counts a second of waiting for this copy. A stall still counts if a later restart ends it. */
     synchronized void waitedOneSecond(int patience) {
         secondsWithoutProgress = position() > lastPosition ? 0 : secondsWithoutProgress + 1;
         lastPosition = position();
-        stalled |= secondsWithoutProgress >= patience;
+        if (!stalled && secondsWithoutProgress >= patience) {
+            stalled = true;
+            stalls++;
+        }
+        if (stalled) {
+            stallPosition = lastPosition;
+        }
     }
 
     /** The slowest key counts, so that one partition which stands still is a stall. */
@@ -100,34 +125,53 @@ final class OutputCheck {
         return highestOfKey.size() < 2 * OrderHalf.ACCOUNTS ? -1 : Collections.min(highestOfKey.values());
     }
 
-    synchronized long longestGapMillis() {
-        return longestGapMillis;
-    }
-
     synchronized void forgetGaps() {
         longestGapMillis = 0;
     }
 
-    synchronized boolean has(Harm harm) {
+    /**
+     * Returns the result of an event, with the harms and the longest gap since the previous one. A stall that lasts is
+     * no new harm. A stalled copy that has reached {@code nextOrder} works again, and can stall again.
+     *
+     * @param orders the committed orders of the event
+     * @param nextOrder the first order after those of the event
+     */
+    synchronized CopyResult endEvent(int orders, int nextOrder, OptionalInt leastInputs) {
+        Set<Harm> harms = EnumSet.noneOf(Harm.class);
+        for (Harm harm : Harm.values()) {
+            int count = count(harm);
+            if (count > earlierHarms.getOrDefault(harm, 0)) {
+                harms.add(harm);
+            }
+            earlierHarms.put(harm, count);
+        }
+        OptionalInt work = isWorking() ? OptionalInt.of(orders) : OptionalInt.empty();
+        CopyResult result = new CopyResult(copy, harms, work, leastInputs, longestGapMillis);
+        forgetGaps();
+        stalled &= position() < nextOrder;
+        return result;
+    }
+
+    private int count(Harm harm) {
         return switch (harm) {
-            case LOST -> !lost().isEmpty();
-            case DOUBLED -> !doubled.isEmpty();
-            case REORDERED -> !reordered.isEmpty();
-            case STALLED -> stalled;
-            case STOPPED -> !stops.isEmpty();
+            case LOST -> lost().size();
+            case DOUBLED -> doubled.size();
+            case REORDERED -> reordered.size();
+            case STALLED -> stalls;
+            case STOPPED -> stops.size();
         };
     }
 
-    /** {@return one text for each harm, with its orders or its reasons} */
+    /** {@return one text for each harm, with its orders or its reasons, for the whole run} */
     synchronized List<String> harms() {
         List<String> harms = new ArrayList<>();
         for (Harm harm : Harm.values()) {
-            if (has(harm)) {
+            if (count(harm) > 0) {
                 Object details = switch (harm) {
                     case LOST -> lost();
                     case DOUBLED -> doubled;
                     case REORDERED -> reordered;
-                    case STALLED -> "after order " + lastPosition;
+                    case STALLED -> "after order " + stallPosition;
                     case STOPPED -> stops;
                 };
                 harms.add(harm + " " + details);

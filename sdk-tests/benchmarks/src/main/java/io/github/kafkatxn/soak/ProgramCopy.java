@@ -28,6 +28,18 @@ record ProgramCopy(SoakProgram program, int number) {
         return name() + "-out";
     }
 
+    String retries() {
+        return name() + "-retries";
+    }
+
+    String replays() {
+        return name() + "-replays";
+    }
+
+    String deadLetters() {
+        return name() + "-dead";
+    }
+
     /** Appends the first number with which Kafka maps the id to this partition of a coordinator's topic. */
     private static String atCoordinator(String prefix, int partition) {
         return IntStream.iterate(0, suffix -> suffix + 1)

@@ -142,9 +142,13 @@ final class SdkPrograms {
         }
     }
 
+    /** No order fails, so the retry and the replay topic stay empty, as on most days. */
     void processor() throws InterruptedException {
         var builder = ExactlyOnceProcessor.builder(instance.bootstrapServers, copy.name())
-                .on(input, this::transform);
+                .on(input, this::transform)
+                .retryTopic(copy.retries(), Duration.ofMinutes(1))
+                .deadLetterTopic(copy.deadLetters())
+                .replayTopic(copy.replays());
         protocol.forEach(builder::consumerProperty);
         try (var processor = builder.build()) {
             processor.start();

@@ -20,7 +20,6 @@ import org.slf4j.LoggerFactory;
  */
 final class SoakInstance {
     static final String FIRST = "first";
-    static final String SECOND = "second";
     static final String STARTED = "started";
     static final String COMMITTED = "committed";
     static final String STOPPED = "stopped";
@@ -29,29 +28,37 @@ final class SoakInstance {
     private static final Duration STOP_TIMEOUT = Duration.ofMinutes(1);
 
     final String name;
+
+    /** The addresses of the relay, which can delay the requests of the programs. */
     final String bootstrapServers;
+
     final String databaseUrl;
 
-    /** Earlier requests went to an instance that has crashed. */
+    /** Earlier requests went to an earlier instance. */
     final int firstRequest;
 
     final SoakOptions options;
+
+    /** The addresses of the brokers themselves. The clock measures only the load, so it bypasses the relay. */
+    private final String clockServers;
+
     private int orders;
     private volatile boolean running = true;
 
     private SoakInstance(String[] args) {
         name = args[0];
         bootstrapServers = args[1];
-        databaseUrl = args[2];
-        firstRequest = Integer.parseInt(args[3]);
-        options = SoakOptions.parse(List.of(args).subList(4, args.length).toArray(String[]::new));
+        clockServers = args[2];
+        databaseUrl = args[3];
+        firstRequest = Integer.parseInt(args[4]);
+        options = SoakOptions.parse(List.of(args).subList(5, args.length).toArray(String[]::new));
     }
 
     /**
-     * Runs the instance. The second one runs only the members of groups.
+     * Runs the instance. The first one runs all programs, and the others only the members of groups.
      *
-     * @param args {@link #FIRST} or {@link #SECOND}, bootstrap servers, JDBC URL, the first request, and the arguments
-     *     of the soak
+     * @param args the name of the instance, the bootstrap servers with and without the relay, the JDBC URL, the first
+     *     request, and the arguments of the soak
      */
     public static void main(String[] args) throws IOException, InterruptedException {
         SoakInstance instance = new SoakInstance(args);
@@ -90,7 +97,7 @@ final class SoakInstance {
 
     @SuppressWarnings("FutureReturnValueIgnored") // The clock needs only some later record.
     private void readOrders() throws IOException {
-        var producer = SoakInput.producer(bootstrapServers);
+        var producer = SoakInput.producer(clockServers);
         var lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         System.out.println(STARTED);
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {

@@ -17,7 +17,7 @@ record SoakOptions(
         long seed,
         int seconds,
         List<ProgramCopy> copies,
-        List<SoakFault> faults,
+        List<SoakEvent> events,
         int rate,
         int patience,
         GroupProtocol protocol,
@@ -26,19 +26,22 @@ record SoakOptions(
     static final String USAGE = """
             Arguments: [NAME=VALUE ...]
             setup=three           one, three, mixed or offsets
-            seed=N                decides the faults; default random
-            seconds=1200          no fault begins after this time, counted from the first one
+            seed=N                decides the events; default random
+            seconds=1200          no event begins after this time, counted from the first one
             copies=2              copies of each program
             programs=LIST         such as processor:12,loop,plain:16; default all of poll, loop, recordloop, processor,
                                   import, outbox and pool. The controls plain, plainimport and plainpool get at least
                                   as many copies as each of their programs
-            faults=LIST           in place of those of the seed, such as freeze38,stop,kill5,crash,join,zombie50,leave
-            rate=2                orders per second for each copy; five times as many just before a fault
-            patience=90           seconds without progress after which a copy has stalled
+            faults=LIST           the events, in place of those of the seed, such as
+                                  freeze38,stop,kill5,crash,join,zombie50,deploy,leave,slow1500. The numbers are
+                                  seconds; that of slow is the delay of each request in ms, default 2500
+            rate=2                orders per second for each copy; five times as many just before an event, and in slow
+            patience=90           seconds without progress after which a copy has stalled; also the longest wait for
+                                  an instance to get an input
             protocol=classic      the group protocol, classic or consumer
             transactionVersion=2  of the brokers, 1 or 2
 
-            The exit code is 1 if a program is worse than its control, and 2 if the run has no result.
+            The exit code is 1 if a program is worse than its control in an event, and 2 if the run has no result.
             """;
 
     private static final String ALL_PROGRAMS = "poll,loop,recordloop,processor,import,outbox,pool";
@@ -56,7 +59,7 @@ record SoakOptions(
                 Long.parseLong(take(given, "seed", anySeed)),
                 positive(take(given, "seconds", "1200")),
                 copies(take(given, "programs", ALL_PROGRAMS), positive(take(given, "copies", "2"))),
-                list(take(given, "faults", "")).stream().map(SoakFault::parse).toList(),
+                list(take(given, "faults", "")).stream().map(SoakEvent::parse).toList(),
                 positive(take(given, "rate", "2")),
                 positive(take(given, "patience", "90")),
                 named(GroupProtocol.class, take(given, "protocol", "classic")),

@@ -97,9 +97,12 @@ final class SoakProcess {
         process.waitFor();
     }
 
-    /** Lets the programs finish their transactions and leave their groups. */
-    void stop() throws InterruptedException {
+    /** Lets the programs finish their transactions and leave their groups. They hear of no further order. */
+    void beginStop() {
         input.close();
+    }
+
+    void awaitEnd() throws InterruptedException {
         process.waitFor();
     }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewTopic;
 
 /** The brokers of a run, and the replicas of its topics. */
@@ -21,6 +22,12 @@ enum SoakSetup {
     OFFSETS;
 
     static final int PARTITIONS = 3;
+
+    /**
+     * The partitions of a processor's topics for failed records. With this number, an assignor that balances only the
+     * sum of all partitions leaves an instance without an input after a deployment. With three, chance decides.
+     */
+    private static final int RETRY_PARTITIONS = 4;
 
     record Replicas(int input, int output) {
         @Override
@@ -44,6 +51,7 @@ enum SoakSetup {
                 .brokers(brokers())
                 .transactionVersion(transactionVersion)
                 .quickStart()
+                .relayed()
                 .startTimeout(Duration.ofMinutes(6))
                 .brokerProperty("broker.session.timeout.ms", "9000")
                 .brokerProperty("broker.heartbeat.interval.ms", "2000")
@@ -65,7 +73,13 @@ enum SoakSetup {
         NewTopic input = copy.program().consumes()
                 ? topic(copy.input(), PARTITIONS, replicas, copy.number(), "delete")
                 : topic(copy.input(), 1, replicas, copy.number(), "compact");
-        return List.of(input, output);
+        if (copy.program() != SoakProgram.PROCESSOR) {
+            return List.of(input, output);
+        }
+        // The control lacks these topics, so they have all replicas, and add no partition that can be away.
+        Stream<NewTopic> forFailedRecords = Stream.of(copy.retries(), copy.replays(), copy.deadLetters())
+                .map(name -> topic(name, RETRY_PARTITIONS, brokers(), copy.number(), "delete"));
+        return Stream.concat(Stream.of(input, output), forFailedRecords).toList();
     }
 
     NewTopic clockTopic() {
@@ -83,7 +97,10 @@ enum SoakSetup {
                             .toList());
         }
         return new NewTopic(name, assignment)
-                .configs(Map.of("min.insync.replicas", replicas == 1 ? "1" : "2", "cleanup.policy", cleanup));
+                .configs(Map.ofEntries(
+                        Map.entry("min.insync.replicas", replicas == 1 ? "1" : "2"),
+                        Map.entry("cleanup.policy", cleanup),
+                        Map.entry("retention.ms", "-1")));
     }
 
     private int brokers() {

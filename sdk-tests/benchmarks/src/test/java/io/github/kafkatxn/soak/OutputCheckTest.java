@@ -3,6 +3,8 @@ package io.github.kafkatxn.soak;
 import static io.github.kafkatxn.soak.OrderHalf.ACCOUNTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.soak.OutputCheck.Harm;
+import java.util.OptionalInt;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -95,6 +97,54 @@ class OutputCheckTest {
         }
 
         assertThat(loop.harms()).isEmpty();
+    }
+
+    @Test
+    void anOrderIsCommittedOnlyWithBothOutputs() {
+        read(pool, 0, 20, half -> half.order() != 6 && !half.equals(new OrderHalf(7, true)));
+
+        assertThat(pool.committedOrders(5, 10)).isEqualTo(3);
+    }
+
+    @Test
+    void aLossAndAGapCountOnlyInTheirEvent() {
+        read(loop, 0, 20, half -> half.order() != 3);
+        loop.read(new OrderHalf(20, true), 21, 5_000);
+        CopyResult first = endEvent(20);
+        CopyResult second = endEvent(20);
+
+        assertThat(first.harms()).containsExactly(Harm.LOST);
+        assertThat(first.longestGapMillis()).isEqualTo(5_000);
+        assertThat(second.harms()).isEmpty();
+        assertThat(second.longestGapMillis()).isZero();
+        assertThat(loop.harms()).containsExactly("lost [3]");
+    }
+
+    @Test
+    void aStallCountsAgainOnlyAfterTheCopyHasCaughtUp() {
+        read(loop, 0, 20, _ -> true);
+        standStill();
+        assertThat(endEvent(30).harms()).containsExactly(Harm.STALLED);
+
+        standStill();
+        CopyResult stillStalled = endEvent(40);
+        assertThat(stillStalled.harms()).isEmpty();
+        assertThat(stillStalled.orders()).isEmpty();
+
+        read(loop, 20, 50 + ACCOUNTS, _ -> true);
+        assertThat(endEvent(50).harms()).isEmpty();
+        assertThat(endEvent(50).orders()).isPresent();
+
+        standStill();
+        assertThat(endEvent(60).harms()).containsExactly(Harm.STALLED);
+    }
+
+    private void standStill() {
+        IntStream.rangeClosed(0, PATIENCE).forEach(_ -> loop.waitedOneSecond(PATIENCE));
+    }
+
+    private CopyResult endEvent(int nextOrder) {
+        return loop.endEvent(loop.committedOrders(0, nextOrder), nextOrder, OptionalInt.empty());
     }
 
     /** Each output arrives before the next order exists. */
