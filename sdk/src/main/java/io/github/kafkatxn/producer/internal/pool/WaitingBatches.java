@@ -27,7 +27,7 @@ final class WaitingBatches {
     private long additions;
 
     void addFirst(PendingBatch batch) {
-        Long position = -++additions;
+        Long position = - ++additions;
         groupOf(batch).putFirst(batch, position);
         all.putFirst(batch, position);
     }
