@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.failure;
 
 import static io.github.kafkatxn.contract.support.Calls.error;
+import static io.github.kafkatxn.contract.support.Calls.retry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
@@ -12,14 +13,18 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.producer.internal.core.BareProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
@@ -40,21 +45,55 @@ class RefusedInTransactionTest {
     private final ReferenceCluster cluster = ReferenceCluster.start(
             ClusterSettings.builder().nodes(2).superUser("app", "app-secret").build());
 
+    /** A loop or a processor then creates a new client, which may have a renewed password. */
     @Test
-    void aRefusedLoginEndsTheWaitForRecordsAndForTheirAbort() {
-        try (var producer = patientProducer()) {
-            Transaction<String, String> transaction = beginWithRecord(producer);
-            FaultRule refusals = logins(LEADER).everyTime().answerWith(Errors.SASL_AUTHENTICATION_FAILED);
-            cluster.faults().on(ApiKey.PRODUCE).fromClients().once().closeBeforeHandling();
-            transaction.send(new ProducerRecord<>(OUT, "second"));
+    void aRefusedLoginEndsTheWaitOfAnEngineForRecordsAndForTheirAbort() {
+        try (var producer = BareProducer.create(patientSettings(), StringSerializer::new, StringSerializer::new)) {
+            var transaction = producer.init().orElseThrow().beginTransaction().orElseThrow();
+            assertThat(transaction.send(new ProducerRecord<>(OUT, "first"), null, false))
+                    .succeedsWithin(FOR_EVER);
+            refuseAtLeader();
+            transaction.send(new ProducerRecord<>(OUT, "second"), null, false);
 
             TxnError failure = error(transaction.commit());
 
             assertThat(failure.action()).isEqualTo(Action.ABORT_AND_REPLAY);
             assertThat(failure.message()).contains("a broker refuses the authentication");
             assertThat(transaction.abort().action()).contains(Action.RECREATE);
-            refusals.remove();
-            assertContinues(producer);
+        }
+    }
+
+    /** The password is valid, but the directory of the brokers is away for longer than an engine would wait. */
+    @Test
+    @Tag("exhaustive")
+    void theRecordsOfAnApplicationOutlastRefusedLogins() {
+        try (var producer = patientProducer()) {
+            Transaction<String, String> transaction = beginWithRecord(producer);
+            FaultRule refusals = refuseAtLeader();
+            transaction.send(new ProducerRecord<>(OUT, "second"));
+            refusals.awaitHit();
+            CompletableFuture.delayedExecutor(9, TimeUnit.SECONDS).execute(refusals::remove);
+
+            transaction.commit().orElseThrow();
+
+            assertThat(cluster.records(OUT)).extracting(TopicRecord::value).containsExactly("first", "second");
+        }
+    }
+
+    @Test
+    @Tag("exhaustive")
+    void anApplicationLearnsOfRefusedLoginsAtItsCallTimeout() {
+        ProducerSettings settings = patientSettings().toBuilder()
+                .callTimeout(Duration.ofSeconds(2))
+                .closeTimeout(Duration.ofMillis(100))
+                .build();
+        try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
+            Transaction<String, String> transaction = beginWithRecord(producer);
+            FaultRule refusals = refuseAtLeader();
+            transaction.send(new ProducerRecord<>(OUT, "second"));
+            refusals.awaitHit();
+
+            assertThat(error(transaction.commit()).message()).contains("a broker refuses the authentication");
         }
     }
 
@@ -99,6 +138,10 @@ class RefusedInTransactionTest {
     }
 
     private TransactionalProducer<String, String> patientProducer() {
+        return TransactionalProducer.create(patientSettings(), StringSerializer::new, StringSerializer::new);
+    }
+
+    private ProducerSettings patientSettings() {
         ProducerSettings settings = ProducerSettings.builder()
                 .transactionalId("id")
                 .property("security.protocol", "SASL_PLAINTEXT")
@@ -115,14 +158,19 @@ class RefusedInTransactionTest {
             first.init().orElseThrow(); // creates __transaction_state
         }
         cluster.moveTransactionCoordinator(settings.transactionalId(), COORDINATOR);
-        return TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new);
+        return settings;
     }
 
     private static Transaction<String, String> beginWithRecord(TransactionalProducer<String, String> producer) {
         Transaction<String, String> transaction =
-                producer.init().orElseThrow().beginTransaction().orElseThrow();
+                retry(producer::init).orElseThrow().beginTransaction().orElseThrow();
         assertThat(transaction.send(new ProducerRecord<>(OUT, "first"))).succeedsWithin(FOR_EVER);
         return transaction;
+    }
+
+    private FaultRule refuseAtLeader() {
+        cluster.faults().on(ApiKey.PRODUCE).fromClients().once().closeBeforeHandling();
+        return logins(LEADER).everyTime().answerWith(Errors.SASL_AUTHENTICATION_FAILED);
     }
 
     /** KafkaProducer finds its coordinator through the other node, and drops the request at the refusal. */
