@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ClusterState.Marker;
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.BatchResult.Committed;
@@ -123,9 +124,8 @@ class PoolSlowBrokersTest extends PoolOnThreeBrokers {
                         !kafka.state().markers(new TopicPartition(AUDIT, 0)).isEmpty());
         outage.remove();
         assertThat(call(LONG, DEBITS, 0)).isInstanceOf(Committed.class);
-        FaultRule lost = writes(DEBITS)
+        FaultRule lost = nextWrite()
                 .where(ProduceRequestData.class, produce -> produce.timeoutMs() == 7_500)
-                .once()
                 .dropBeforeHandling();
 
         assertThat(call(LONG, DEBITS, 0)).isInstanceOf(Committed.class);
@@ -183,7 +183,7 @@ class PoolSlowBrokersTest extends PoolOnThreeBrokers {
     void afterACrashConsumersWaitLongerOnlyForAMinuteAfterSlowRecords() {
         start(defaults(), 1);
         assertThat(call(LONG, DEBITS, 0)).isInstanceOf(Committed.class);
-        writes(DEBITS).once().delay(Duration.ofSeconds(9));
+        nextWrite().delay(Duration.ofSeconds(9));
         assertThat(call(LONG, DEBITS, 0)).isInstanceOf(Committed.class);
 
         assertThat(timeoutOfAnOpenTransaction()).hasSeconds(60);
@@ -191,6 +191,10 @@ class PoolSlowBrokersTest extends PoolOnThreeBrokers {
         eventually("a short transaction")
                 .atMost(Duration.ofMinutes(3))
                 .until(() -> timeoutOfAnOpenTransaction().toSeconds() == 10);
+    }
+
+    private Fault nextWrite() {
+        return kafka.faults().on(ApiKey.PRODUCE).fromClients().once();
     }
 
     /** {@return how long the consumers would wait if the pool crashed before the commit of its next call} */
