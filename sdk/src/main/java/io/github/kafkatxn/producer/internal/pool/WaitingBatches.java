@@ -24,16 +24,17 @@ final class WaitingBatches {
     private final SequencedMap<PendingBatch, Long> all = new LinkedHashMap<>();
 
     private final Map<Set<String>, SequencedMap<PendingBatch, Long>> groups = new HashMap<>();
-    private long additions;
+    private long lowestPosition;
+    private long highestPosition;
 
     void addFirst(PendingBatch batch) {
-        Long position = - ++additions;
+        Long position = --lowestPosition;
         groupOf(batch).putFirst(batch, position);
         all.putFirst(batch, position);
     }
 
     void addLast(PendingBatch batch) {
-        Long position = ++additions;
+        Long position = ++highestPosition;
         groupOf(batch).putLast(batch, position);
         all.putLast(batch, position);
     }
