@@ -226,7 +226,7 @@ class PoolSlowBrokersTest extends PoolOnThreeBrokers {
                         },
                         OWN_THREAD))
                 .toList();
-        assertThat(callers).allSatisfy(caller -> assertThat(caller).succeedsWithin(LONG));
+        callers.forEach(caller -> assertThat(caller).succeedsWithin(LONG));
     }
 
     private void assertNoAbort() {
