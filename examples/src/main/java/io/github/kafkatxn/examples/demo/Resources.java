@@ -101,7 +101,7 @@ record Resources(String run) {
                 admin.createTopics(List.of(
                                 newTopic(rows(), partitions),
                                 newTopic(events(), EVENTS_PARTITIONS),
-                                newTopic(deadLetters(), 1),
+                                newTopic(deadLetters(), 1).configs(Map.of("retention.ms", "604800000")),
                                 newTopic(replays(), 1).configs(Map.of("cleanup.policy", "compact"))))
                         .all());
         if (mode == Mode.SHARE_GROUP_WITH_LEDGER) {

@@ -34,6 +34,9 @@ final class TestDefaults {
             Map.entry("transaction.state.log.num.partitions", "4"),
             Map.entry("share.coordinator.state.topic.num.partitions", "4"),
 
+            // As in the reference cluster, no record expires. A test can override the hours with any unit.
+            Map.entry("log.retention.hours", "-1"),
+
             // Memory and disk.
             Map.entry("log.cleaner.dedupe.buffer.size", "2097152"),
             Map.entry("log.segment.bytes", "67108864"),

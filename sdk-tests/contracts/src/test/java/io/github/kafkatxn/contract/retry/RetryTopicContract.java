@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 abstract class RetryTopicContract extends ProcessorFixture {
     @Test
     void aRecordPassesTheStepsAsTheOriginalAndComesBackAfterAReplay() {
-        Topics topics = topics(1);
+        Topics topics = withCommittedStart(topics(1));
         List<String> steps = List.of(topic("retry", 2), topic("retry", 1));
         append(
                 topics,
