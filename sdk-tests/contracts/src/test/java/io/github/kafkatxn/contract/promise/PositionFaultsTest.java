@@ -100,7 +100,10 @@ class PositionFaultsTest extends PromiseFixture {
                 .everyTime()
                 .answerWith(Errors.LEADER_NOT_AVAILABLE);
 
-        start(settings(kind, topics, protocol, events).on(topics.input(), topics.copy()));
+        // By default, a group without offsets waits until it knows that no partition has old records.
+        start(settings(kind, topics, protocol, events)
+                .consumerProperty("auto.offset.reset", "earliest")
+                .on(topics.input(), topics.copy()));
 
         eventually("the records of the other partition").until(() -> events.processed() >= 3);
         assertThat(probe().committedValues(topics.out())).allMatch(value -> value.startsWith("1:"));
