@@ -8,6 +8,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.contract.support.CapturedLog;
+import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
@@ -132,10 +133,11 @@ class ClusterOutageTest extends ProcessorFixture {
         assertThat(probe().committedValues(topics.deadLetters())).containsExactly("0:0002");
     }
 
-    /** All replicas of one partition are unavailable when a new group starts. */
+    /** All replicas of one partition are unavailable at the start. The group has an offset only for another topic. */
     @Test
     void anUnavailablePartitionWithoutOffsetsDoesNotStopTheOthers() {
         Topics topics = topicsWithOneReplica(3);
+        ClusterProbe.commitStart(probe().admin(), topics.group(), topic("other", 1), 1);
         feedAll(topics, 5);
         TopicPartition out = new TopicPartition(topics.out(), 0);
         TopicPartition dead = new TopicPartition(topics.deadLetters(), 0);

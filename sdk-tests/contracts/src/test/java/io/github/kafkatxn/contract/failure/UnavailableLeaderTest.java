@@ -39,6 +39,8 @@ class UnavailableLeaderTest {
         try (CapturedLog log = new CapturedLog();
                 var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
                         .instance("one")
+                        // By default, a group without offsets would not start before each partition has a leader.
+                        .consumerProperty("auto.offset.reset", "earliest")
                         .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {})
                         .build()) {
             processor.start();
