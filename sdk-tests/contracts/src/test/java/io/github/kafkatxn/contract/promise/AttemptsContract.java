@@ -11,6 +11,7 @@ import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.apache.kafka.common.errors.SerializationException;
@@ -70,6 +71,41 @@ abstract class AttemptsContract extends PromiseFixture {
 
     @ParameterizedTest
     @EnumSource(names = {"PROCESSOR", "RECORD_LOOP"})
+    void theFirstWrappedInterruptIsNoAttempt(ApplicationKind kind) {
+        start(failing(withDefaults(kind, topics).maxAttempts(1), call -> {
+            if (call == 1) {
+                throw new CompletionException(new InterruptedException());
+            }
+        }));
+
+        assertCopied(topics);
+        assertThat(calls).hasValue(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PROCESSOR", "RECORD_LOOP"})
+    void eachFurtherWrappedInterruptIsAnAttempt(ApplicationKind kind) {
+        start(failing(withDefaults(kind, topics).maxAttempts(2), call -> {
+            throw new CompletionException(new InterruptedException());
+        }));
+
+        assertLetter(2);
+        assertThat(calls).hasValue(3);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PROCESSOR", "RECORD_LOOP"})
+    void aRejectionThatAlwaysWrapsAnInterruptNeedsNoMaxAttempts(ApplicationKind kind) {
+        start(failing(withDefaults(kind, topics), call -> {
+            throw new RejectedRecordException("the check was cancelled", new InterruptedException());
+        }));
+
+        assertLetter(1);
+        assertThat(calls).hasValue(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PROCESSOR", "RECORD_LOOP"})
     void aRefusedOutputIsAFailedAttempt(ApplicationKind kind) {
         Serializer<String> choosy = (topic, value) -> {
             if (value.equals(FAILING)) {
@@ -115,6 +151,11 @@ abstract class AttemptsContract extends PromiseFixture {
     }
 
     private void assertLetterAfter(int attempts) {
+        assertLetter(attempts);
+        assertThat(calls).hasValue(attempts);
+    }
+
+    private void assertLetter(int attempts) {
         assertExactlyOnce(topics);
         assertThat(probe().committedValues(topics.deadLetters())).containsExactly(FAILING);
         DeadLetters letters = DeadLetters.builder(bootstrapServers(), topics.group(), topics.deadLetters())
@@ -123,6 +164,5 @@ abstract class AttemptsContract extends PromiseFixture {
         assertThat(letters.list(LetterFilter.all(), null, 10).letters())
                 .extracting(Letter::attempts)
                 .containsExactly(attempts);
-        assertThat(calls).hasValue(attempts);
     }
 }

@@ -59,7 +59,7 @@ public record History(
         return new History(failedAttempts, wasInterrupted, rejection, unstored, tooLarge, true);
     }
 
-    History withoutAttempts() {
+    public History withoutAttempts() {
         return new History(0, wasInterrupted, rejection, unstored, tooLarge, unwanted);
     }
 }
