@@ -76,10 +76,7 @@ final class TransactionSize {
         if (fitting < records && (hasExpired || error.cause() instanceof TimeoutException)) {
             ofBrokers = (int) fitting;
         }
-        // After a timeout, the application's code may only have waited for the brokers.
-        boolean ofCode = hasExpired
-                && work.compareTo(allowed.duration().dividedBy(2)) > 0
-                && !(error.cause() instanceof TimeoutException);
+        boolean ofCode = isCodeTooSlow(duration, work, allowed, error);
         if (ofCode) {
             workTime.overran();
             ofWork = workTime.fitting(records, work, budget(allowed));
@@ -94,6 +91,14 @@ final class TransactionSize {
                 Operation.TRANSFORM,
                 new KafkaException(problem, error.cause()),
                 "increase " + allowed.setting() + ", or use a processor, which transforms outside of transactions."));
+    }
+
+    /** {@return whether the application's code has made a failed transaction exceed its time limit} */
+    static boolean isCodeTooSlow(Duration duration, Duration work, TimeLimit allowed, TxnError error) {
+        // After a timeout, the application's code may only have waited for the brokers.
+        return duration.compareTo(allowed.duration()) >= 0
+                && work.compareTo(allowed.duration().dividedBy(2)) > 0
+                && !(error.cause() instanceof TimeoutException);
     }
 
     private static long fitting(long records, Duration duration, TimeLimit allowed) {

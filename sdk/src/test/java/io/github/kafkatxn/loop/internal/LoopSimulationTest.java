@@ -396,6 +396,8 @@ class LoopSimulationTest {
                 seen.add(positions.lost().isEmpty() ? "abort" : "lost");
                 if (random.nextBoolean()) {
                     positions.suspectTransaction(cause(), now);
+                } else if (random.nextBoolean()) {
+                    positions.offers().wasTooSlow();
                 }
                 positions.failed(Map.of());
                 return;

@@ -104,6 +104,77 @@ class PositionsTest {
         assertThat(positions.invalid(A, 0)).isPresent();
     }
 
+    @Test
+    void theRecordsOfASlowTransactionGetSmallerOnesAlsoAfterARebalanceAndOthersDoNot() {
+        begin();
+        poll(B, 0, 8);
+        take();
+        rejoinAfterSlowTransaction();
+
+        poll(A, 0, 3);
+        poll(B, 0, 12);
+
+        assertThat(commitAll())
+                .containsExactly("0@0 0@1 0@2", "1@0 1@1", "1@2 1@3", "1@4 1@5", "1@6 1@7", "1@8 1@9 1@10 1@11");
+    }
+
+    @Test
+    void thePartitionsOfASlowTransactionShareTheSmallerOnes() {
+        begin();
+        poll(A, 0, 3);
+        poll(B, 0, 5);
+        take();
+        rejoinAfterSlowTransaction();
+
+        poll(A, 0, 3);
+        poll(B, 0, 5);
+
+        assertThat(commitAll()).containsExactly("0@0 0@1", "0@2 1@0", "1@1 1@2", "1@3 1@4");
+    }
+
+    @Test
+    void aRecordThatWasSlowAloneHasNoOtherRecordsBehindIt() {
+        begin();
+        poll(A, 0, 1);
+        take();
+        rejoinAfterSlowTransaction();
+
+        poll(A, 0, 1);
+        poll(B, 0, 2);
+
+        assertThat(commitAll()).containsExactly("0@0", "1@0 1@1");
+    }
+
+    @Test
+    void aSlowRecordDoesNotJoinTheTransactionOfAnEarlierPoll() {
+        begin();
+        poll(B, 0, 1);
+        take();
+        rejoinAfterSlowTransaction();
+        poll(A, 0, 2);
+        take();
+
+        poll(B, 0, 1);
+
+        assertThat(positions.offers().further(100)).isEmpty();
+        positions.committed(positions.offsets(), now);
+        assertThat(commitAll()).containsExactly("1@0");
+    }
+
+    /** For example, the topic was recreated. */
+    @Test
+    void recordsBeforeASlowTransactionKeepLargeOnes() {
+        positions.in(Stage.FETCHING).forEach(position -> positions.fetched(position, 1_000));
+        announce();
+        poll(A, 1_000, 1_001);
+        take();
+        rejoinAfterSlowTransaction();
+
+        poll(A, 0, 3);
+
+        assertThat(commitAll()).containsExactly("0@0 0@1 0@2");
+    }
+
     /** The consumer can report a missing offset again after the seek to the start. */
     @Test
     void aLateReportOfAMissingOffsetDropsNoWaitingRecord() {
@@ -676,6 +747,14 @@ class PositionsTest {
             }
         }
         return permits;
+    }
+
+    private void rejoinAfterSlowTransaction() {
+        positions.offers().wasTooSlow();
+        positions.failed(Map.of());
+        positions.revokedAll();
+        assign();
+        begin();
     }
 
     private void failFirst() {

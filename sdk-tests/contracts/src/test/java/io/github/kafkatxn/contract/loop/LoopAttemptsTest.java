@@ -11,6 +11,7 @@ import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.deadletter.DeadLetters;
 import io.github.kafkatxn.deadletter.LetterFilter;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.loop.LoopListener;
 import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.loop.RecordLoopBuilder;
@@ -22,18 +23,16 @@ import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.tracing.RecordHook;
 import java.net.ConnectException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -43,8 +42,9 @@ import org.junit.jupiter.api.Test;
  */
 class LoopAttemptsTest extends LoopFixture {
     private static final Topic<String, String> OUT = strings("out");
+    private static final Duration TIME_LIMIT = Duration.ofSeconds(1);
     private static final Map<String, Object> SHORT_POLL_INTERVAL =
-            Map.of("max.poll.interval.ms", 1000, "heartbeat.interval.ms", 100);
+            Map.of("max.poll.interval.ms", (int) TIME_LIMIT.toMillis(), "heartbeat.interval.ms", 100);
 
     private interface Code {
         void run(String value) throws Exception;
@@ -212,7 +212,6 @@ class LoopAttemptsTest extends LoopFixture {
     }
 
     @Test
-    @Tag("exhaustive")
     void aSlowSuccessBehindOtherRecordsStopsALoopWithoutAListenerAfterThreeAttempts() {
         startWith(List.of(List.of("a", "b", "c", "slow")));
         code = value -> {
@@ -258,12 +257,15 @@ class LoopAttemptsTest extends LoopFixture {
                 });
     }
 
+    /** The poll interval has begun before this call, so the membership can end before the call is too slow. */
     private void outlastMembership() {
+        Deadline limit = Deadline.in(TIME_LIMIT);
         eventually("the end of the membership")
-                .until(() -> get(admin.describeConsumerGroups(List.of("g")).all())
-                        .get("g")
-                        .members()
-                        .isEmpty());
+                .until(() -> limit.hasPassed()
+                        && get(admin.describeConsumerGroups(List.of("g")).all())
+                                .get("g")
+                                .members()
+                                .isEmpty());
     }
 
     private void rejectIf(boolean rejects, boolean outlastsMembership) {
@@ -286,17 +288,6 @@ class LoopAttemptsTest extends LoopFixture {
         start(ClusterSettings.builder(), "in:" + partitions.size(), "out:1", "dead:1");
         for (int partition = 0; partition < partitions.size(); partition++) {
             append(partition, partitions.get(partition).toArray(String[]::new));
-        }
-    }
-
-    private void append(int partition, String... values) {
-        try (var producer = new KafkaProducer<>(
-                Map.<String, Object>of("bootstrap.servers", cluster.bootstrapServers()),
-                new StringSerializer(),
-                new StringSerializer())) {
-            for (String value : values) {
-                var _ = producer.send(new ProducerRecord<>("in", partition, "key", value));
-            }
         }
     }
 

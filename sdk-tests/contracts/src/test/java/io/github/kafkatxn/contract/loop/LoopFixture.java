@@ -28,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -130,6 +131,17 @@ abstract class LoopFixture {
 
     void produce(int from, int to) {
         values(from, to).forEach(value -> cluster.produce("in", value, value));
+    }
+
+    void append(int partition, String... values) {
+        try (var producer = new KafkaProducer<>(
+                Map.<String, Object>of("bootstrap.servers", cluster.bootstrapServers()),
+                new StringSerializer(),
+                new StringSerializer())) {
+            for (String value : values) {
+                var _ = producer.send(new ProducerRecord<>("in", partition, "key", value));
+            }
+        }
     }
 
     static List<String> values(int from, int to) {
