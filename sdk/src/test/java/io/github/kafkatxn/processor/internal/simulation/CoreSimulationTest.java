@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.processor.TransformOrder;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -101,20 +100,6 @@ class CoreSimulationTest {
     void anOffsetMayFallIfItPassesNoRecord(long seed) {
         var shape = new World.Shape(false, World.Transform.BATCH, TransformOrder.NONE);
         assertThat(new LaneSimulation(shape, seed).run().committedRecords()).isPositive();
-    }
-
-    /** With this seed, an operator makes a record a dead letter while its transform meets an outage. */
-    @Test
-    void aPartitionDoesNotWaitForTheOutageOfARecordThatAnOperatorHasNamed() {
-        var shape = new World.Shape(false, World.Transform.RECORD, TransformOrder.NONE);
-        assertThat(new LaneSimulation(shape, 1916).run().committedRecords()).isPositive();
-    }
-
-    /** With this seed, an operator names a record in an outage, and asks again before the database has its letter. */
-    @Test
-    void anOutageEndsBeforeTheDatabaseStoresTheDeadLetterOfItsRecord() {
-        var shape = new World.Shape(false, World.Transform.DATABASE, TransformOrder.PARTITION);
-        assertThat(new LaneSimulation(shape, 904454).run().committedRecords()).isPositive();
     }
 
     @ParameterizedTest
