@@ -12,6 +12,7 @@ import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.processor.Topic;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
@@ -107,6 +108,29 @@ class IndependentTopicsTest {
         refusal.remove();
         shop.awaitEmpty("outbox");
         assertThat(kafka.records(shop.orders.name())).map(TopicRecord::value).containsExactly("rejected");
+    }
+
+    /** A new row of another topic arrives before each query of the relay for its next batch. */
+    @Test
+    void aHeldTopicRecoversWhileTheOutboxIsNeverEmpty() throws Exception {
+        Topic<String, String> late = shop.topic("late");
+        AtomicReference<Outbox> busy = new AtomicReference<>();
+        Database observed = shop.database(ObservedDataSource.of(shop.pool, step -> {
+            Outbox target = busy.get();
+            if (target != null && step.equals("before executeQuery") && ObservedDataSource.isCalledBy("beginBatch")) {
+                shop.send(target, List.of("other"));
+            }
+        }));
+        Outbox outbox = shop.outbox(observed, builder -> builder.independentTopics(true));
+        shop.send(outbox, late, List.of("1", "2"), List.of());
+        Shop.await(() -> outbox.failure().toString().contains(late.name()));
+        busy.set(outbox);
+
+        shop.create(late, 1, Map.of());
+
+        assertThat(shop.valuesUntil(late, "2")).containsExactly("1", "2");
+        assertThat(outbox.failure()).isEmpty();
+        busy.set(null);
     }
 
     @Test

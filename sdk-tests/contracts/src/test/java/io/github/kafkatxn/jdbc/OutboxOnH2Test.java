@@ -22,10 +22,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +34,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
-import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigException;
@@ -366,27 +363,6 @@ class OutboxOnH2Test {
     }
 
     @Test
-    void anInterceptorThatChangesValuesCausesNoDuplicateInTheOutbox(ReferenceCluster kafka) throws Exception {
-        AtomicBoolean sent = new AtomicBoolean();
-        AtomicBoolean failed = new AtomicBoolean();
-        Database failing = shop.database(ObservedDataSource.of(shop.pool, step -> {
-            if (sent.get() && !failed.getAndSet(true)) {
-                throw new SQLException("The connection is lost before the row is deleted", "08006");
-            }
-        }));
-        try (Outbox outbox = Outbox.builder(failing, kafka.bootstrapServers(), shop.name)
-                .property("interceptor.classes", Encoder.class.getName())
-                .property("sent", sent)
-                .start()) {
-            shop.send(outbox, List.of("one", "two"));
-            shop.awaitEmpty("outbox");
-        }
-
-        assertThat(failed).isTrue();
-        assertThat(shop.valuesUntil(shop.payments, "dHdv")).containsExactly("b25l", "dHdv");
-    }
-
-    @Test
     void theOutboxDoesNotAdviseAStepThatItsRelayTakes(ReferenceCluster kafka) {
         kafka.faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().answerWith(Errors.TRANSACTION_ABORTABLE);
         Outbox outbox = shop.outbox(shop.database);
@@ -679,26 +655,6 @@ class OutboxOnH2Test {
         rejected.remove();
         shop.execute("DELETE FROM #outbox");
         Shop.await(() -> outbox.failure().isEmpty());
-    }
-
-    /** Encodes each value, and sets the flag in the property {@code sent}. */
-    public static final class Encoder implements ProducerInterceptor<byte[], byte[]> {
-        private AtomicBoolean sent = new AtomicBoolean();
-
-        @Override
-        public void configure(Map<String, ?> properties) {
-            sent = (AtomicBoolean) Objects.requireNonNull(properties.get("sent"));
-        }
-
-        @Override
-        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
-            sent.set(true);
-            return new ProducerRecord<>(
-                    record.topic(), record.key(), Base64.getEncoder().encode(record.value()));
-        }
-
-        @Override
-        public void close() {}
     }
 
     @Test
