@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionPool;
+import io.github.kafkatxn.result.BatchResult;
 import java.time.Duration;
 import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
@@ -42,7 +44,7 @@ class ChangingInterceptorTest {
 
     @Test
     void aProcessorCommitsAnOutputThatWasChangedOnce(ReferenceCluster kafka) {
-        abortOnce(kafka);
+        FaultRule abort = abortOnce(kafka);
         kafka.produce("in", "a", "x");
         try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
                 .producerProperty("interceptor.classes", NextLetter.class.getName())
@@ -52,30 +54,32 @@ class ChangingInterceptorTest {
             kafka.awaitLagZero("g");
         }
 
-        assertChangedOnce(kafka);
+        assertChangedOnce(kafka, abort);
     }
 
     @Test
     void aPoolCommitsARecordThatWasChangedOnce(ReferenceCluster kafka) {
-        abortOnce(kafka);
+        FaultRule abort = abortOnce(kafka);
         var settings = ProducerSettings.builder()
                 .bootstrapServers(kafka.bootstrapServers())
                 .transactionalId("pool")
                 .property("interceptor.classes", NextLetter.class.getName())
                 .build();
         try (var pool = TransactionPool.start(settings, 1, StringSerializer::new, StringSerializer::new)) {
-            var _ = pool.run(Duration.ofSeconds(60), batch -> batch.send(new ProducerRecord<>("out", "a", "x")));
+            var result = pool.run(Duration.ofSeconds(60), batch -> batch.send(new ProducerRecord<>("out", "a", "x")));
+            assertThat(result).isInstanceOf(BatchResult.Committed.class);
         }
 
-        assertChangedOnce(kafka);
+        assertChangedOnce(kafka, abort);
     }
 
-    private static void abortOnce(ReferenceCluster kafka) {
+    private static FaultRule abortOnce(ReferenceCluster kafka) {
         kafka.createTopics("in", "out");
-        kafka.faults().on(ApiKey.PRODUCE).topic("out").answerWith(Errors.TRANSACTION_ABORTABLE);
+        return kafka.faults().on(ApiKey.PRODUCE).topic("out").once().answerWith(Errors.TRANSACTION_ABORTABLE);
     }
 
-    private static void assertChangedOnce(ReferenceCluster kafka) {
+    private static void assertChangedOnce(ReferenceCluster kafka, FaultRule abort) {
+        assertThat(abort.hits()).as("aborts before the commit").isOne();
         assertThat(kafka.records("out")).extracting(TopicRecord::key).containsExactly("b");
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("y");
     }

@@ -85,7 +85,7 @@ class OperatorSignalsTest extends PromiseFixture {
         awaitState("running");
 
         feed(topics, 0, 1);
-        eventually("a stuck partition").until(() -> stuckAge() > 0);
+        whileRunning(restarted, () -> stuckAge() > 0);
         answer.countDown();
         eventually("the end of the wait").until(() -> stuckAge() == 0);
         restarted.close();
