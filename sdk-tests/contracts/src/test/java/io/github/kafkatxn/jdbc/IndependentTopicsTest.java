@@ -131,6 +131,7 @@ class IndependentTopicsTest {
         assertThat(shop.valuesUntil(late, "2")).containsExactly("1", "2");
         assertThat(outbox.failure()).isEmpty();
         busy.set(null);
+        outbox.close();
     }
 
     @Test
