@@ -11,6 +11,10 @@ import io.github.kafkatxn.processor.Topic;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.apache.kafka.common.TopicPartition;
@@ -129,6 +133,30 @@ class ResetOffsetsTest {
 
         assertThat(messageWithPausedRefunds(shop.database(failing)))
                 .contains(shop.firstPartition.toString(), "Could not check the other partitions", "UPDATE");
+    }
+
+    @Test
+    void onlyOneOfTheWorkersThatFindAMismatchSearchesThePartitions() throws Exception {
+        payOneOfEach(builder(shop.database)).close();
+        shop.resetOffsets(shop.name, Map.of(shop.firstPartition, 0L, other, 0L));
+        CountDownLatch mismatches = new CountDownLatch(2);
+        Set<Thread> searching = ConcurrentHashMap.newKeySet();
+        Database observed = shop.database(ObservedDataSource.of(shop.pool, step -> {
+            if (ObservedDataSource.isCalledBy("allWith")) {
+                searching.add(Thread.currentThread());
+            } else if (step.startsWith("after") && ObservedDataSource.isCalledBy("mismatch")) {
+                mismatches.countDown();
+                mismatches.await(Shop.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            }
+        }));
+
+        Processor processor = shop.start(shop.processor(observed, shop::pay)
+                .on(refunds, JdbcTransform.of(observed, shop::pay))
+                .parallelism(2));
+
+        assertThat(Shop.stopMessage(processor)).contains(shop.firstPartition.toString(), other.toString());
+        assertThat(mismatches.getCount()).isZero();
+        assertThat(searching).hasSize(1);
     }
 
     private ProcessorBuilder<?> builder(Database ofRefunds) {
