@@ -34,15 +34,52 @@ class ImportedRowsTest {
         ImportFile.main(new String[] {kafka.bootstrapServers(), "--first-start"});
     }
 
-    @Test
-    void aQuotedLineBreakStaysInItsRowWithEachSeparator() throws IOException {
-        List<String> rows = List.of(
-                "1,'a\nb',c", "2,5;'a\nb';c", "3\t'a\nb'\tc", "4|'a\nb'|c", "5, 'a\nb' ,c", "'\n\n''a''\n','b\nc'");
+    /** The first row has no separator in its first line, and each row has a comma. */
+    @ParameterizedTest
+    @ValueSource(strings = {",", ";", "\t", "|"})
+    void aQuotedLineBreakStaysInItsRowWithEachSeparator(String separator) throws IOException {
+        List<String> rows = Stream.of("'a, b\nc'/1", "2,5/'a\nb'/c", "3,5/ 'a\nb' /c", "'\n\n''a''\n'/'b,\nc'")
+                .map(row -> row.replace("/", separator))
+                .toList();
 
         run(String.join("\n", rows) + "\n");
 
         assertThat(imported()).isEqualTo(rows);
-        assertThat(kafka.records("lines")).map(TopicRecord::key).containsExactly("2", "4", "6", "8", "10", "15");
+        assertThat(kafka.records("lines")).map(TopicRecord::key).containsExactly("2", "4", "6", "11");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Payments", "Payments, January"})
+    void aTitleDoesNotHideTheSeparator(String title) throws IOException {
+        List<String> rows = List.of(title, "amount;text", "2,50;'a\nb'");
+
+        run(String.join("\n", rows) + "\n");
+
+        assertThat(imported()).isEqualTo(rows);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "amount;text//1,50;parcel, 'large/2,50;screen 27'",
+                "id,text,amount/1,a;'b,5/2,screen 27',6",
+                "id\ttext/1\ta|'b/2\t'c'"
+            })
+    void aQuotationMarkAfterAnotherSeparatorThanThatOfTheFileOpensNoField(String lines) throws IOException {
+        run(lines.replace('/', '\n') + "\n", "--complete");
+
+        assertThat(imported()).containsExactly(lines.split("/+"));
+    }
+
+    /** Without a header, nothing tells that the comma is no separator. */
+    @Test
+    void aFieldThatOpensAndClosesWithDifferentSeparatorsIsRefused() throws IOException {
+        assertThatThrownBy(() -> run("1,50;parcel, 'large;a\n2,50;screen 27';b\n"))
+                .hasMessageContaining("The row of line 1 has a quotation mark that is not closed up to line 2");
+
+        run("1,50;'parcel, ''large';a\n2,50;screen 27';b\n");
+
+        assertThat(imported()).containsExactly("1,50;'parcel, ''large';a", "2,50;screen 27';b");
     }
 
     @Test
