@@ -2,29 +2,39 @@ package io.github.kafkatxn.contract.promise;
 
 import static io.github.kafkatxn.contract.promise.ApplicationKind.PROCESSOR;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.APACHE_KAFKA;
+import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.cluster.ClusterSettings;
+import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.contract.support.Acls;
+import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.OnCluster;
+import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
 import io.github.kafkatxn.deadletter.internal.LetterHeaders;
 import io.github.kafkatxn.deadletter.internal.Origin;
 import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -75,6 +85,44 @@ class ExpiredOffsetsTest {
             start(copy(kind, topics));
 
             probe().awaitCommittedOffset(topics.group(), topics.partition(0), 1);
+        }
+    }
+
+    @Nested
+    @Tag("exhaustive")
+    @OnCluster(OWN)
+    class WithoutALeader extends ExpiredOffsetsFixture {
+        @AutoClose
+        final ReferenceClusterTarget target = new ReferenceClusterTarget(
+                ReferenceCluster.start(ClusterSettings.builder().nodes(3).build()), 2, false);
+
+        /** A commit for the young partition would end the check, and the old record would be repeated. */
+        @ParameterizedTest
+        @ExceptPoll
+        void theStartNamesThePartitionAndWaitsForIt(ApplicationKind kind) {
+            Topics topics = new Topics(unique("group"), unique("in"), topic("out", 1), topic("dead", 1), 2);
+            var input = new NewTopic(topics.in(), Map.of(0, List.of(0), 1, List.of(2)));
+            get(probe().admin().createTopics(List.of(input)).all());
+            feed(topics, 0, 1);
+            appendAt(topics, 1, daysAgo(8), "1:old");
+            cluster().stopNode(2);
+            String reason = "the partition " + topics.partition(1) + " has no leader";
+
+            try (CapturedLog log = new CapturedLog()) {
+                Application application = start(copy(kind, topics));
+                whileRunning(
+                        application,
+                        () -> application instanceof LoopApplication loop
+                                ? loop.results().stream()
+                                        .flatMap(result -> result.error().stream())
+                                        .anyMatch(error -> error.message().contains(reason))
+                                : !log.lines(reason).isEmpty());
+                cluster().startNode(2);
+
+                assertThat(awaitStop(application, StopReason.Kind.CONFIGURATION))
+                        .contains(REFUSAL);
+            }
+            assertThat(probe().committedValues(topics.out())).isEmpty();
         }
     }
 
