@@ -23,9 +23,25 @@ public final class MissingTopicException extends RuntimeException {
     final boolean lacksInput;
 
     public MissingTopicException(String topic, @Nullable Throwable cause) {
-        super("The output topic " + topic + " does not exist. Create it, or correct the name", cause);
+        this(topic, "The output topic " + topic + " does not exist. Create it, or correct the name", cause);
+    }
+
+    private MissingTopicException(String topic, String message, @Nullable Throwable cause) {
+        super(message, cause);
         this.topic = topic;
         this.lacksInput = false;
+    }
+
+    /**
+     * {@return the same failure for a dead-letter topic} The message names the retention, because a running loop
+     * accepts a new topic with the brokers' default.
+     */
+    public MissingTopicException ofDeadLetters() {
+        return new MissingTopicException(
+                topic,
+                "The dead-letter topic " + topic + " does not exist. Correct the name, or create it with"
+                        + " retention.ms=-1. If the dead letters must expire, replace -1 with a time of your choice",
+                getCause());
     }
 
     /**
