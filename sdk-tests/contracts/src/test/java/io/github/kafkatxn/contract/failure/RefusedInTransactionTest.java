@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract.failure;
 
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.retry;
+import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
@@ -77,6 +78,31 @@ class RefusedInTransactionTest {
             transaction.commit().orElseThrow();
 
             assertThat(cluster.records(OUT)).extracting(TopicRecord::value).containsExactly("first", "second");
+            assertThat(producer.beginTransaction().orElseThrow().abort().error())
+                    .isEmpty();
+        }
+    }
+
+    /** The password was renewed. The connection to the coordinator is still open, so each abort succeeds. */
+    @Test
+    @Tag("exhaustive")
+    void anApplicationGetsANewClientAfterRefusedLoginsHaveOutlastedItsRecords() {
+        ProducerSettings settings = patientSettings().toBuilder()
+                .property("request.timeout.ms", 5_000)
+                .property("delivery.timeout.ms", 9_000)
+                .build();
+        try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
+            beginWithRecord(producer).abort().orElseThrow();
+            FaultRule refusals = refuseAtLeader();
+
+            TxnError failure = eventually("an action other than a replay")
+                    .pollInSameThread()
+                    .until(() -> failToCommit(producer), error -> error.action() != Action.ABORT_AND_REPLAY);
+
+            assertThat(failure.action()).isEqualTo(Action.RECREATE);
+            assertThat(failure.message()).contains("a broker refuses the authentication");
+            refusals.remove();
+            assertContinues(producer);
         }
     }
 
@@ -166,6 +192,18 @@ class RefusedInTransactionTest {
                 retry(producer::init).orElseThrow().beginTransaction().orElseThrow();
         assertThat(transaction.send(new ProducerRecord<>(OUT, "first"))).succeedsWithin(FOR_EVER);
         return transaction;
+    }
+
+    private static TxnError failToCommit(TransactionalProducer<String, String> producer) {
+        return producer.beginTransaction()
+                .fold(
+                        transaction -> {
+                            try (transaction) {
+                                transaction.send(new ProducerRecord<>(OUT, "refused"));
+                                return error(transaction.commit());
+                            }
+                        },
+                        refusal -> refusal);
     }
 
     private FaultRule refuseAtLeader() {
