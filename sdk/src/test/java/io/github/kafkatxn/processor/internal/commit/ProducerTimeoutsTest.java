@@ -3,24 +3,35 @@ package io.github.kafkatxn.processor.internal.commit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.producer.ProducerSettings;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
 
 class ProducerTimeoutsTest {
-    private static final String IN_FLIGHT = "max.in.flight.requests.per.connection";
+    private final ProducerSettings.Builder usual = ProducerSettings.builder()
+            .bootstrapServers("localhost:9092")
+            .transactionalId("id")
+            .transactionTimeout(Duration.ofSeconds(10))
+            .callTimeout(Duration.ofSeconds(5));
 
-    @ParameterizedTest
-    @CsvSource({"1, , ", "2, , 1", "2, 3, 3"})
-    void slowBrokersGetOneRequestAtATimeUnlessTheApplicationChooses(int factor, Integer given, Integer expected) {
-        ProducerSettings.Builder configured =
-                ProducerSettings.builder().bootstrapServers("unused:1").transactionalId("id");
-        if (given != null) {
-            configured.property(IN_FLIGHT, given);
-        }
+    @Test
+    void eachTimeoutOutlastsAnOutageWithOneReplica() {
+        ProducerSettings longer = withOneReplica(usual);
 
-        ProducerSettings settings =
-                new ProducerTimeouts(factor, false).applyTo(configured.build()).build();
+        assertThat(longer.callTimeout()).isEqualTo(Duration.ofSeconds(45));
+        assertThat(longer.properties())
+                .containsEntry("transaction.timeout.ms", 60_000)
+                .containsEntry("delivery.timeout.ms", 45_000)
+                .containsEntry("request.timeout.ms", 30_000);
+    }
 
-        assertThat(settings.properties().get(IN_FLIGHT)).isEqualTo(expected);
+    @Test
+    void theRequestTimeoutFitsIntoAShortDeliveryTimeoutOfTheApplication() {
+        assertThat(withOneReplica(usual.property("delivery.timeout.ms", 8_000)).properties())
+                .containsEntry("delivery.timeout.ms", 8_000)
+                .containsEntry("request.timeout.ms", 4_000);
+    }
+
+    private static ProducerSettings withOneReplica(ProducerSettings.Builder settings) {
+        return new ProducerTimeouts(1, true).applyTo(settings.build()).build();
     }
 }
