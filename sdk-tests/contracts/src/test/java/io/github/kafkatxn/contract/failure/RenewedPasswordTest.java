@@ -75,7 +75,7 @@ class RenewedPasswordTest extends LoginFixture {
         Topics topics = member == Member.SHARE || member == Member.LEDGER ? shareTopics(1) : topics(1);
         ProcessorEvents events = new ProcessorEvents();
         Processor processor = start(builder(member, topics).listener(events).on(topics.input(), topics.copy()));
-        // The two producers of the lane take turns, and each opens its connections in its first transaction.
+        // The producer of the lane opens its connections in its first transactions.
         cluster.produce(topics.in(), "key", "first");
         whileRunning(processor, () -> events.processed() == 1);
         cluster.produce(topics.in(), "key", "second");
@@ -121,7 +121,7 @@ class RenewedPasswordTest extends LoginFixture {
         };
         Processor processor =
                 start(builder(Member.CLASSIC, topics).listener(listener).on(topics.input(), topics.copy()));
-        // The two producers of the lane take turns, and each opens its connections in its first transaction.
+        // The producer of the lane opens its connections in its first transactions.
         cluster.produce(topics.in(), "key", "first");
         whileRunning(processor, () -> values(topics.out()).size() == 1);
         cluster.produce(topics.in(), "key", "second");
