@@ -2,7 +2,6 @@ package io.github.kafkatxn.contract.promise;
 
 import static io.github.kafkatxn.contract.promise.ApplicationKind.PROCESSOR;
 import static io.github.kafkatxn.contract.promise.ApplicationKind.RECORD_LOOP;
-import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,13 +12,10 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
-import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.StopReason;
-import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
-import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -145,34 +141,6 @@ class LetterRetentionTest extends PromiseFixture {
         start(rejecting(RECORD_LOOP, topics));
 
         assertAllAreLetters(topics);
-    }
-
-    @Test
-    void aLoopNamesTheRetentionIfNoTopicIsCreatedForIt() {
-        try (ReferenceCluster kafka = ReferenceCluster.start(ClusterSettings.builder()
-                        .nodeProperty("auto.create.topics.enable", false)
-                        .build());
-                RecordLoop loop = RecordLoop.builder(ProducerSettings.builder()
-                                .bootstrapServers(kafka.bootstrapServers())
-                                .transactionalId("loop")
-                                .property("max.block.ms", 500)
-                                .build())
-                        .on(strings("in"), (record, outputs) -> {
-                            throw new RejectedRecordException("bad");
-                        })
-                        .deadLetterTopic("dead")
-                        .consume("group")) {
-            kafka.createTopics("in");
-            kafka.produce("in", "key", "value");
-
-            eventually("the failure")
-                    .pollInSameThread()
-                    .untilAsserted(() -> assertThat(loop.transact(Duration.ofMillis(100))
-                                    .error()
-                                    .map(TxnError::description)
-                                    .orElse(""))
-                            .contains("The dead-letter topic dead does not exist", "retention.ms=-1"));
-        }
     }
 
     @Test

@@ -39,8 +39,8 @@ public final class MissingTopicException extends RuntimeException {
     public MissingTopicException ofDeadLetters() {
         return new MissingTopicException(
                 topic,
-                "The dead-letter topic " + topic + " does not exist. Correct the name, or create it with"
-                        + " retention.ms=-1. If the dead letters must expire, replace -1 with a time of your choice",
+                "The dead-letter topic " + topic + " does not exist. Create it with retention.ms=-1, or correct"
+                        + " the name. If the dead letters must expire, replace -1 with a time of your choice",
                 getCause());
     }
 
