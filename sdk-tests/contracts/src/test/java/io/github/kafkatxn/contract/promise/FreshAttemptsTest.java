@@ -35,7 +35,7 @@ class FreshAttemptsTest extends PromiseFixture {
     @EnumSource(names = {"PROCESSOR", "RECORD_LOOP"})
     @Tag("exhaustive")
     void aRecordThatReallyIsBadStillBecomesALetter(ApplicationKind kind) {
-        assertThat(lettersAfter(kind, 3)).containsExactly(FIRST, WAITING);
+        assertThat(lettersAfter(kind, Integer.MAX_VALUE)).containsExactly(FIRST, WAITING);
     }
 
     /** @param failures how often the waiting record fails after the outage */
