@@ -65,6 +65,7 @@ class WithoutWebServerTest {
     }
 
     @Test
+    @Tag("nightly")
     void aRequestedStopOfTheProcessorDoesNotEndTheService() throws Exception {
         Process service = start(ShopApplication.class, GROUP, "--spring.main.sources=" + Restart.class.getName());
         await().atMost(PATIENCE).until(() -> Files.readString(log()).contains(RESTARTED) || !service.isAlive());
