@@ -344,6 +344,9 @@ final class RandomPayer {
         properties.put("max.poll.records", program.maxPollRecords());
         properties.put("max.poll.interval.ms", POLL_INTERVAL_MILLIS);
         properties.put("request.timeout.ms", 3_500);
+        // If the metadata has an older leader epoch than the committed offset, Kafka's consumer does not read that
+        // partition until this age has passed. The default of 5 minutes is longer than the test waits.
+        properties.put("metadata.max.age.ms", 30_000);
         if (program.assignment() == Assignment.CONSUMER_PROTOCOL) {
             properties.put("group.protocol", "consumer");
         } else {
