@@ -59,7 +59,7 @@ jobs:
           server-password: CENTRAL_PASSWORD
           gpg-private-key: ${{ secrets.GPG_PRIVATE_KEY }}
       - uses: ./.github/actions/maven
-      - run: mvn -B clean deploy -Dpublished -Prelease -DskipUpload=false
+      - run: mvn -B clean deploy -T1 -Dpublished -Prelease -DskipUpload=false
         env:
           CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
           CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}
