@@ -12,6 +12,13 @@ final class LaneSimulation {
     private static final int STEPS_WITH_FAULTS = 3_000;
     private static final int STEPS_TO_FINISH = 400_000;
 
+    /**
+     * An {@link OrdinaryDay} limits the time without a commit, so its limit of steps only ends endless commits. Its
+     * clock is slow while a partition has a backlog, so a wait for the guard's timed release can take millions of
+     * steps.
+     */
+    private static final int STEPS_OF_AN_ORDINARY_DAY = 20_000_000;
+
     /** After this many steps, the threads get new speeds. So each of them is sometimes far behind the others. */
     private static final int STEPS_PER_MIX = 500;
 
@@ -25,6 +32,13 @@ final class LaneSimulation {
     private final List<Runnable> mix = new ArrayList<>();
     private final List<SimulatedLane> lanes = new ArrayList<>();
     private long steps;
+
+    /**
+     * How far each step advances the clock. With zero, dozens of transforms can start at the same instant, and the
+     * guard cannot tell which of them began after a success. It then lets bad records wait, which is safe, but which an
+     * {@link OrdinaryDay} counts as a standstill.
+     */
+    private long nanosPerStep;
 
     /** A steady stream with few rebalances. Most states of the commit protocol need many transactions in a row. */
     private boolean commitsOften;
@@ -68,7 +82,7 @@ final class LaneSimulation {
         day = member;
         start();
         member.pause(lanes.get(0));
-        finish();
+        finish(STEPS_TO_FINISH);
     }
 
     private void runFailingNeighbour(FailingNeighbour.Failure failure) {
@@ -101,7 +115,7 @@ final class LaneSimulation {
             lane.setPaused(false);
             lane.ledger.holds.resumeAll();
         }
-        finish();
+        finish(STEPS_TO_FINISH);
         if (!world.shape.shareGroup()) {
             awaitRenewals();
         }
@@ -125,16 +139,17 @@ final class LaneSimulation {
     private void runOrdinaryDay() {
         world.hasFaults = false;
         day = new OrdinaryDay(world, broker);
+        nanosPerStep = 1_000;
         start();
-        finish();
+        finish(STEPS_OF_AN_ORDINARY_DAY);
     }
 
-    private void finish() {
+    private void finish(int maxSteps) {
         while (!broker.hasNoLag()
                 || !lanes.stream().allMatch(lane -> lane.core.status().isEmpty())
                 || !lanes.stream().flatMap(lane -> lane.producers.stream()).allMatch(SimulatedProducer::isIdle)
                 || !cluster.coordinator().hasWrittenAllMarkers()) {
-            Promise.PROGRESS.check(steps < STEPS_TO_FINISH, "the lane has not finished after the last fault", steps);
+            Promise.PROGRESS.check(steps < maxSteps, "the lane has not finished after the last fault", steps);
             step();
         }
         for (SimulatedLane lane : lanes) {
@@ -166,6 +181,7 @@ final class LaneSimulation {
         if (steps++ % STEPS_PER_MIX == 0) {
             chooseMix();
         }
+        world.now += nanosPerStep;
         world.oneOf(mix).run();
         lanes.forEach(SimulatedLane::checkState);
     }
